@@ -119,7 +119,10 @@ def extended(action: str, body: FunctionType, machine: Machine | None = None) ->
         if result is not None or not (more.guards or more.updates):
             raise SpecError(f"{body.__name__} must call require() or write a variable, and return nothing", at)
         if more.stage is not None:
-            problem = f"an extension cannot add an in_order loop, then() or local(); declare {old.name} anew"
+            problem = (
+                "a function that extends an action cannot add an in_order loop, then() or local(). Declare the whole "
+                f"action {old.name} again"
+            )
             raise SpecError(problem, more.stages[1].at)
         guards, updates = (*old.guards, *more.guards), _merged(old, more.updates)
         choices, blocks = (*old.choices, *more.choices), (*old.blocks, *more.blocks)
@@ -137,8 +140,8 @@ def _merged(old: Action, more: list[Update]) -> tuple[Update, ...]:
     for each in more:
         if each.variable.name in used:
             raise SpecError(
-                f"an extension cannot write a variable that is used in or after an in_order loop or then(); "
-                f"declare {old.name} anew",
+                "a function that extends an action cannot write a variable that the action uses in or after a loop "
+                f"or a sequence of writes. Declare the whole action {old.name} again",
                 each.at,
             )
     return (*old.updates[: len(old.updates) - len(staged)], *more, *staged)
@@ -147,7 +150,7 @@ def _merged(old: Action, more: list[Update]) -> tuple[Update, ...]:
 def _condition(action: Action, function: Callable[..., Operand], machine: Machine | None, **more: Expr) -> Guard:
     if not isinstance(function, FunctionType):
         parameters = ", ".join(each.name for each in action.parameters)
-        raise SpecError(f"a guard of {action.name} is a function, as in lambda {parameters}: ...", where())
+        raise SpecError(f"a guard of {action.name} must be a function, as in lambda {parameters}: ...", where())
     _, result = _run(action, function, Kind.PROPERTY, machine, **more)
     return Guard(boolean(result, f"a guard of {action.name}"), definition(function.__code__))
 
@@ -160,7 +163,7 @@ def _run(
     wanted = [name for name, each in signature_of(function).parameters.items() if each.default is each.empty]
     for name in wanted:
         if name not in known:
-            raise SpecError(f"{action.name} has no parameter {name}; it has {', '.join(known) or 'none'}", where())
+            raise SpecError(f"{action.name} has no parameter {name}. It has {', '.join(known) or 'none'}", where())
     if machine is not None and not is_rerun():
         machine._check_code(function, [each.name for each in machine.variables] if kind is Kind.ACTION else ())
     return record(
@@ -190,7 +193,7 @@ def with_update(action: str, variable: str, by: Callable[[Expr], Operand]) -> Ed
         with redirected_helpers():
             value = lift(by(found.value))
         if value.type != domain_type(found.variable.domain):
-            raise SpecError(f"{action}: {variable} cannot hold {value!r}, which is {value.type}", where())
+            raise SpecError(f"in {action}, {variable} cannot hold {value!r}, which is {value.type}", where())
         return replace(old, updates=tuple(replace(u, value=value) if u is found else u for u in old.updates))
 
     return Edit(action, f"{action} writes another value to {variable}", change)
@@ -205,16 +208,16 @@ def replace_write(
     def change(old: Action) -> Action:
         found = _update(old, write)
         if not isinstance(value, FunctionType):
-            raise SpecError(f"the new value of {write} is a function, as in lambda old: old + 1", at)
+            raise SpecError(f"the new value of {write} must be a function, as in lambda old: old + 1", at)
         bound = (*found.binders, *(found.stage.bound if found.stage else ()))
         known: dict[str, Expr] = {each.name: each for each in bound}
         _, result = _run(old, value, Kind.PROPERTY, machine, **known, old=found.value)
         new = lift(result)
         if new.type != domain_type(found.variable.domain):
-            raise SpecError(f"{action}: {found.variable.name} cannot hold {new!r}, which is {new.type}", at)
+            raise SpecError(f"in {action}, {found.variable.name} cannot hold {new!r}, which is {new.type}", at)
         if found.stage is not None and definedness(new) is not None:
-            problem = "after an in_order loop or then(), a new value cannot use an index that may be none"
-            raise SpecError(f"{problem}; declare {action} anew", at)
+            problem = "after a loop or a sequence of writes, a new value cannot use an index that may be None"
+            raise SpecError(f"{problem}. Declare the whole action {action} again", at)
         # The line of a set or an element is printed from its source, which no longer applies.
         origin = None if found.origin is not None and found.origin.is_construct else found.origin
         written = replace(found, value=new, origin=origin)
@@ -234,7 +237,10 @@ def write_selector(machine: Machine, action: Action, text: str) -> str | Place:
     if len(found) != 1:
         count = len(found) or sum(each.variable.name == text for each in action.updates)
         listed = "; ".join(dict.fromkeys(lines.values()))
-        raise SpecError(f"{action.name} writes {text} {count} times, expected once. It writes: {listed}", where())
+        raise SpecError(
+            f"{action.name} writes {text} {count} times, but this change needs exactly one write. It writes: {listed}",
+            where(),
+        )
     writes = list(map(_fingerprint, action.updates))
     return Place.of(text, writes[found[0]], writes)
 
@@ -292,7 +298,9 @@ def _update(action: Action, variable: str | Place) -> Update:
     found = _selected_update(action, variable)
     if found.origin is not None and found.origin.is_read_later:
         problem = f"{action.name} reads or writes {found.variable.name} again after line {found.at.line}"
-        raise SpecError(f"{problem}, so that write cannot be changed alone; declare {action.name} anew", where())
+        raise SpecError(
+            f"{problem}, so that write cannot be changed alone. Declare the whole action {action.name} again", where()
+        )
     return found
 
 
@@ -303,6 +311,8 @@ def _selected_update(action: Action, variable: str | Place) -> Update:
     if len(found) != 1:
         names = ", ".join(u.variable.name for u in action.updates)
         raise SpecError(
-            f"{action.name} writes {variable} {len(found)} times, expected once. It writes: {names}", action.at
+            f"{action.name} writes {variable} {len(found)} times, but this change needs exactly one write. It writes: "
+            f"{names}",
+            action.at,
         )
     return found[0]

@@ -18,7 +18,7 @@ from typing import Final, NoReturn
 
 from gangproof.runtime.errors import UserError
 from model.language import Machine
-from model.language.python.errors import explained
+from model.language.python.explaining import explained
 from model.language.terms.open_values import BOUNDS, Open, repeated, unrecorded
 from model.language.terms.parameters import converted, converted_arguments, spelled
 from model.language.terms.sizes import Opaque, Size, Term

@@ -14,11 +14,12 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
+from gangproof.runtime.cells import shown_file
 from gangproof.runtime.errors import UserError
 from gangproof.runtime.owners import owner_of
 from gangproof.runtime.streams import redirected
 from model.language import Machine, SpecError, Variation
-from model.language.python.errors import explained
+from model.language.python.explaining import explained
 from model.language.terms.parameters import note_call
 from model.language.variations.variation import UNNAMED
 from model.results.wording import NumberedMember
@@ -62,7 +63,8 @@ def run_spec(spec: str, function: Callable[..., Machine], values: Mapping[str, A
         raise
     if not isinstance(machine, Machine):
         raise SpecLoadError(
-            f"{spec}: the function returns {type(machine).__name__}, expected a Machine (is 'return m' missing?)"
+            f"{spec}: the function returns {type(machine).__name__}, but a spec must return a Machine. "
+            "End the function with 'return m'"
         )
     return machine
 
@@ -106,4 +108,4 @@ def located_error(error: BaseException, file: str) -> str:
         return f"{error.filename}:{error.lineno}: {type(error).__name__}: {error.msg}"
     frames = traceback.extract_tb(error.__traceback__)
     lines = [f":{frame.lineno}" for frame in frames if Path(frame.filename).name == Path(file).name]
-    return f"{file}{lines[-1] if lines else ''}: {explained(error)}"
+    return f"{shown_file(file)}{lines[-1] if lines else ''}: {explained(error)}"

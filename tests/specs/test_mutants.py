@@ -373,10 +373,13 @@ def test_a_replaced_guard_and_a_replaced_value() -> None:
 @pytest.mark.parametrize(
     ("edit", "message"),
     [
-        (drop_guard("allocate", "nonsense"), "no guard of allocate matches 'nonsense'; it has: "),
-        (drop_guard("allocate", "<"), "guards of allocate match '<'; they are: "),
-        (without_update("submit", "reals"), "submit writes reals 0 times, expected once. It writes: state"),
-        (with_update("submit", "state", lambda _: 3), "submit: state cannot hold 3, which is an integer"),
+        (drop_guard("allocate", "nonsense"), "no guard of allocate matches 'nonsense'. It has: "),
+        (drop_guard("allocate", "<"), "guards of allocate match '<'. They are: "),
+        (
+            without_update("submit", "reals"),
+            "submit writes reals 0 times, but this change needs exactly one write. It writes: state",
+        ),
+        (with_update("submit", "state", lambda _: 3), "in submit, state cannot hold 3, which is an integer"),
         (replace_guard("submit", "NEW", lambda: 3), "takes a boolean"),
         (disabled("sumbit"), "gang has no action sumbit, so this changes nothing: sumbit never fires"),
     ],

@@ -44,14 +44,14 @@ class Bag(Store):
             sizes *= len(self.machine.values(domain))
             if sizes > MAX_CONTENTS:
                 raise SpecError(
-                    f"{self.name}: with {field} there are {sizes:,} distinct messages; order=Order.ANY allows "
-                    f"at most {MAX_CONTENTS}",
+                    f"the channel {self.name} has {sizes:,} distinct messages once {field} is counted, but "
+                    f"order=Order.ANY allows at most {MAX_CONTENTS}. Give its fields fewer values",
                     where(),
                 )
         if len(self.over) + len(of.elements) > 3:
             raise SpecError(
-                f"{self.name}: order=Order.ANY counts messages by {', '.join(of.elements)}: at most "
-                f"{3 - len(self.over)} fields over sorts",
+                f"the messages of {self.name} have too many fields that hold an element ({', '.join(of.elements)}). "
+                f"With order=Order.ANY, this channel allows at most {3 - len(self.over)} fields over sorts",
                 where(),
             )
         sorts, domain = tuple(of.elements.values()), range(self.capacity + 1)

@@ -76,7 +76,11 @@ class ReadOnly(Symbolic):
         def __setattr__(self, name, value):
             is_write = name == "next" and hasattr(type(self), name)
             if OPEN.recording is not None and not is_write and not is_language(sys._getframe(1).f_code):
-                raise SpecError(f"{self!r}.{name} cannot be set, and would not change the state", where())
+                raise SpecError(
+                    f"{self!r}.{name} cannot be set, and would not change the state. To store a value, declare a "
+                    "variable with m.variable or m.scalar",
+                    where(),
+                )
             super().__setattr__(name, value)
 
 
@@ -109,7 +113,7 @@ class Derived(Handle):
 
         def __bool__(self):
             if OPEN.recording is not None:
-                self._misused("has no truth value while the spec is read")
+                self._misused("is neither true nor false")
             return True
 
         def __eq__(self, other):
@@ -124,13 +128,13 @@ class Derived(Handle):
             return object.__hash__(self)
 
         def __iter__(self):
-            self._misused("has no elements while the spec is read")
+            self._misused("has no elements to search with 'in'")
 
         def __len__(self):
-            self._misused("has no length while the spec is read")
+            self._misused("has no length")
 
         def __contains__(self, _):
-            self._misused("has no elements while the spec is read")
+            self._misused("has no elements to search with 'in'")
 
         def __getitem__(self, _):
             self._misused("is not indexed")
@@ -150,12 +154,16 @@ def sorts_of(machine: Machine, name: str, index: object, most: int) -> tuple[typ
     checked: list[type[Sort]] = []
     for sort in sorts:
         if not (isinstance(sort, type) and is_sort(sort) and issubclass(sort, Sort)):
-            raise SpecError(f"{name}: an index must be a sort, not {sort!r}", where())
+            raise SpecError(f"the index of {name} must be a sort, which is a subclass of Sort, not {sort!r}", where())
         if sort not in machine.sorts:
-            raise SpecError(f"{name}: declare the sort first, with m.sort({sort.__name__}, ...)", where())
+            raise SpecError(
+                f"{name} uses {sort.__name__}, which has no size yet. Declare the sort first, as in "
+                f"m.sort({sort.__name__}, 2)",
+                where(),
+            )
         checked.append(sort)
     if len(checked) > most:
-        raise SpecError(f"{name}: at most {most} sorts, found {len(checked)}", where())
+        raise SpecError(f"{name} can have at most {most} sorts, but it has {len(checked)}", where())
     return tuple(checked)
 
 
@@ -173,7 +181,7 @@ def elements_of(name: str, sorts: tuple[type[Sort], ...], given: Sequence[object
     """``given`` as one element of each of ``sorts``, or SpecError that names ``name``."""
     if len(given) != len(sorts):
         wanted = ", ".join(s.__name__ for s in sorts) or "nothing"
-        raise SpecError(f"{name} takes {wanted} as its elements, found {len(given)}", where())
+        raise SpecError(f"{name} takes {wanted} as its elements, but got {len(given)} values", where())
     return tuple(element_of(name, sort, each) for sort, each in zip(sorts, given, strict=True))
 
 
@@ -225,7 +233,9 @@ def at_top(use: str) -> Recording:
     """The open action, which must be outside any loop, when block or generator."""
     current = in_action(use)
     if current.loops or current.conditions or OPEN.quantifiers:
-        raise SpecError(f"{use} inside a for statement, a when block or a generator; move it before the block", where())
+        raise SpecError(
+            f"{use} cannot stand inside a for statement, a when block or a generator. Move it before the block", where()
+        )
     return current
 
 

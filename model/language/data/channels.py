@@ -55,10 +55,14 @@ class Message(NoPythonValue, ReadOnly):
 
     def __eq__(self, other: object) -> NoReturn:
         fields = ", ".join(self._fields)
-        raise SpecError(f"{self!r} cannot be compared as a whole; compare one of its fields: {fields}", where())
+        raise SpecError(f"{self!r} cannot be compared as a whole. Compare one of its fields: {fields}", where())
 
     def __bool__(self) -> NoReturn:
-        raise SpecError(f"{self!r} is always there, since receive() waits for it; ask has() or is_empty()", where())
+        raise SpecError(
+            f"{self!r} is always there, since receive() waits for it. To test for a message, ask the channel's has() "
+            "or is_empty()",
+            where(),
+        )
 
     __hash__ = NoPythonValue.__hash__
 
@@ -84,7 +88,7 @@ class Channel(NoPythonValue, Handle):
 
     def __eq__(self, other: object) -> bool:
         if OPEN.recording is not None:
-            raise SpecError(f"{self._name} cannot be compared; ask has(), count() or length()", where())
+            raise SpecError(f"the channel {self._name} cannot be compared. Ask its has(), count() or length()", where())
         return self is other
 
     __hash__ = NoPythonValue.__hash__
@@ -144,19 +148,23 @@ class Channel(NoPythonValue, Handle):
     if not TYPE_CHECKING:
 
         def __contains__(self, _):
-            raise SpecError(f"'in' has no meaning in a spec; write {self._name}.has(...)", where())
+            raise SpecError(f"'in' does not work on a channel. Write {self._name}.has(...)", where())
 
         def __len__(self):
-            raise SpecError(f"len() is not known while the spec is read; write {self._name}.length()", where())
+            raise SpecError(f"len() does not work on a channel. Write {self._name}.length()", where())
 
         def __iter__(self):
-            raise SpecError(f"{self._name} has no messages while the spec is read; write {self._name}.count()", where())
+            raise SpecError(
+                f"a loop cannot go through the messages of {self._name}. Write {self._name}.count(...) or "
+                f"{self._name}.has(...)",
+                where(),
+            )
 
 
 class ChannelFamily[I](Derived):
     """A channel for each element (or pair): ``inbox[n]``."""
 
-    _hint = "; index it to get one channel"
+    _hint = ". Index it to get one channel"
 
     def __init__(self, machine: Machine, name: str, store: Store) -> None:
         super().__init__(machine, name)
@@ -187,14 +195,18 @@ def declare_channel(
     """Implements `Machine.channel`."""
     of = record_type(name, fields)
     if isinstance(capacity, Opaque):
-        raise SpecError(f"{name}: a proof needs a fixed capacity for each channel", where())
+        raise SpecError(
+            f"a proof needs a fixed capacity for each channel. Give {name} a capacity that does not depend on a "
+            "parameter",
+            where(),
+        )
     if type(capacity) is not int or not 1 <= capacity <= Store.most:
-        raise SpecError(f"{name}: capacity must be a number from 1 to {Store.most}, not {capacity!r}", where())
+        raise SpecError(f"the capacity of {name} must be a number from 1 to {Store.most}, not {capacity!r}", where())
     if not isinstance(order, Order):
-        raise SpecError(f"{name}: order must be Order.FIFO or Order.ANY, not {order!r}", where())
+        raise SpecError(f"the order of {name} must be Order.FIFO or Order.ANY, not {order!r}", where())
     for option, value in (("blocking", blocking), ("duplicates", duplicates), ("lossy", lossy)):
         if not isinstance(value, bool):
-            raise SpecError(f"{name}: {option} is True or False, found {value!r}", where())
+            raise SpecError(f"the option {option} of {name} must be True or False, not {value!r}", where())
     kind = Fifo if order is Order.FIFO else Bag
     store = kind(machine, name, of, capacity, over, blocking=blocking, duplicates=duplicates)
     if lossy:

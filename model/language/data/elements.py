@@ -89,7 +89,7 @@ def _value_at(sort: type[Sort], value: object, symbol: Symbol, use: str) -> Expr
         return Const(False)
     if isinstance(value, ComputedElement):
         if value._sort is not sort:
-            raise SpecError(f"{use} takes an element of {sort.__name__}, found {value!r}", where())
+            raise SpecError(f"{use} takes an element of {sort.__name__}, but got {value!r}", where())
         return value._holds(symbol)
     return compare("==", symbol, element_of(use, sort, value))
 
@@ -109,7 +109,7 @@ class ElementScalar[S: Sort](ElementValue[S], Handle):
     @property
     def next(self) -> Any:
         """The value after the step, to be assigned."""
-        raise SpecError(f"{self._name}.next is assigned, it cannot be read", where())
+        raise SpecError(f"{self._name}.next is only for writing. To read the value, write {self._name}", where())
 
     @next.setter
     def next(self, value: S | ComputedElement[S] | None) -> None:
@@ -119,7 +119,7 @@ class ElementScalar[S: Sort](ElementValue[S], Handle):
 class ElementArray[I, S: Sort](Derived):
     """A variable of this kind for each element of one or two sorts: ``node[p]``, ``node[p] = n``."""
 
-    _hint = "; index it to get one value"
+    _hint = ". Index it to get one value"
 
     def __init__(self, machine: Machine, name: str, label: str, variable: VariableBase) -> None:
         super().__init__(machine, name)
@@ -146,13 +146,15 @@ def declare_element(
     sorts = sorts_of(machine, name, over, 2)
     of = sorts_of(machine, name, sort, 1)
     if not of:
-        raise SpecError(f"{name}: expected a sort, found {sort!r}", where())
+        raise SpecError(f"{name} needs a sort, which is a subclass of Sort, but got {sort!r}", where())
     initial: Initial = False
     if init is not None:
         size = machine.sorts[of[0]].size
         if type(init) is not int or not -size <= init < size:
-            hint = "; to start at any element, let a first action choose it" if isinstance(init, OneOf) else ""
-            raise SpecError(f"{name}: init must be a position from {-size} to {size - 1}, not {init!r}{hint}", where())
+            hint = ". To start at any element, let a first action choose it" if isinstance(init, OneOf) else ""
+            raise SpecError(
+                f"the init of {name} must be a position from {-size} to {size - 1}, not {init!r}{hint}", where()
+            )
         initial = [position == init % size for position in range(size)]
         for outer in reversed(sorts):
             initial = [initial] * machine.sorts[outer].size

@@ -32,20 +32,23 @@ class MappingTable(Table[Any]):
 class FixedMapping[I, S: Sort](Derived):
     """``queue_of[j]`` is an element: compare it, assign it, or index with it."""
 
-    _hint = "; it is a fixed map, so index it to get an element"
+    _hint = ". It is a fixed map, so index it to get an element"
 
     def __init__(self, machine: Machine, name: str, index: object, sort: object, values: object) -> None:
         closed("a map")
         super().__init__(machine, name)
         sorts = (*sorts_of(machine, name, index, 1), *sorts_of(machine, name, sort, 1))
         if len(sorts) != 2:
-            raise SpecError(f"{name} maps one sort to another, found {index!r} and {sort!r}", where())
+            raise SpecError(
+                f"{name} maps one sort to another, so it needs two subclasses of Sort, but got {index!r} and {sort!r}",
+                where(),
+            )
         check_declaration(machine, name, sorts)
         count, names = machine.sorts[sorts[0]].size, machine.sorts[sorts[1]].names
         given = values
         values = revealed(given)
         if not isinstance(values, list | tuple) or len(values) != count:
-            raise SpecError(f"{name}: expected {count} values, one per {sorts[0].__name__}, found {values!r}", where())
+            raise SpecError(f"{name} needs {count} values, one per {sorts[0].__name__}, but got {values!r}", where())
         pairs: dict[tuple[int, ...], Any] = {
             (i, j): entry for i, target in enumerate(values) for j, entry in enumerate(_row(name, target, names))
         }
@@ -65,10 +68,13 @@ def _row(name: str, target: Any, names: tuple[str, ...]) -> list[Any]:
     positions = range(len(names))
     if type(target) is Open and BOUNDS.get() is not None:
         if not within((target,), 0, positions[-1]):
-            raise SpecError(f"{name}: expected a position from 0 to {positions[-1]}", where())
+            raise SpecError(f"each value of {name} must be a position from 0 to {positions[-1]}", where())
         return [Open(target._name, int(target._value == j), target._record, ("==", target._term, j)) for j in positions]
     if isinstance(target, Size | Opaque):
-        raise SpecError(f"{name}: for a proof, {IN_BY_SIZE}", where())
+        raise SpecError(
+            f"a proof cannot follow how the values of {name} depend on the parameters. For a proof, {IN_BY_SIZE}",
+            where(),
+        )
     position = position_of(name, target, names)
     return [int(j == position) for j in positions]
 
@@ -80,7 +86,7 @@ def position_of(name: str, value: object, names: tuple[str, ...]) -> int:
     if type(value) is int and 0 <= value < len(names):
         return value
     wanted = f"a position from 0 to {len(names) - 1}, or one of {', '.join(names)}"
-    raise SpecError(f"{name}: expected {wanted}, found {value!r}", where())
+    raise SpecError(f"{name} needs {wanted}, but got {value!r}", where())
 
 
 class _Image(ComputedElement[Any]):

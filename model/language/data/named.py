@@ -44,7 +44,7 @@ def declare_named_element(machine: Machine, name: str, sort: object, which: obje
     """Implements `Machine.named_element`."""
     sorts = sorts_of(machine, name, sort, 1)
     if not sorts:
-        raise SpecError(f"{name}: expected a sort, found {sort!r}", where())
+        raise SpecError(f"{name} needs a sort, which is a subclass of Sort, but got {sort!r}", where())
     check_declaration(machine, name, sorts)
     names = machine.sorts[sorts[0]].names
     position = position_of(name, name if which is None else which, names)

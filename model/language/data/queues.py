@@ -48,7 +48,7 @@ if TYPE_CHECKING:
 class ElementQueue[S: Sort](Derived):
     """One queue. Its questions read the state before the step, and its changes apply in the order of the code."""
 
-    _hint = "; use its methods, such as append(), head() and position()"
+    _hint = ". Use its methods, such as append(), head() and position()"
 
     def __init__(self, machine: Machine, name: str, variable: VariableBase, over: tuple[object, ...] = ()) -> None:
         vars(self).update(machine=machine, name=name, at=where(), _variable=variable, _over=over, _stage=STAGE.get())
@@ -106,7 +106,7 @@ class ElementQueue[S: Sort](Derived):
         selection, indices = self._select(method, element)
         if is_append and not all(any(loop is each for each in indices[:-1]) for loop in current.loops):
             raise SpecError(
-                f"{self.name}.append() in a for statement gives the elements no order; use in_order()", where()
+                f"{self.name}.append() in a for statement gives the elements no order. Use in_order()", where()
             )
         changes = current.pending.setdefault(id(self._variable), _Changes(self._variable))
         assert isinstance(changes, _Changes)
@@ -120,7 +120,7 @@ class ElementQueue[S: Sort](Derived):
 class QueueFamily[I, S: Sort](Derived):
     """A queue for each element of a sort."""
 
-    _hint = "; index it to get one queue"
+    _hint = ". Index it to get one queue"
 
     def __init__(self, machine: Machine, name: str, variable: VariableBase) -> None:
         super().__init__(machine, name)
@@ -201,7 +201,7 @@ def declare_queue(machine: Machine, name: str, of: object, over: object) -> Any:
     """Implements `Machine.queue`."""
     sorts, elements = sorts_of(machine, name, over, 1), sorts_of(machine, name, of, 1)
     if not elements:
-        raise SpecError(f"{name}: expected a sort, found {of!r}", where())
+        raise SpecError(f"{name} needs a sort, which is a subclass of Sort, but got {of!r}", where())
     variable = variable_over(machine, name, (*sorts, *elements, *elements), bool, False)
     holder = Holder(name, sorts, False, lambda over: _length(variable, over))
     machine.views.append(View((variable,), lambda values: _show(machine, variable, values), {}, holder, is_queue=True))

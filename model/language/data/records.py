@@ -41,7 +41,7 @@ class RecordType:
 
     def unknown(self, use: str, field: str) -> NoReturn:
         """The error for an unknown field."""
-        raise SpecError(f"{use} has no field {field}; it has {', '.join(self.fields)}", where())
+        raise SpecError(f"{use} has no field {field}. Its fields are {', '.join(self.fields)}", where())
 
     def values(self, field: str) -> list[Const]:
         """Every value of a plain field, in order."""
@@ -62,15 +62,17 @@ class RecordType:
         if field in self.elements:
             if not isinstance(value, Symbol) or value.type != domain_type(domain):
                 found = f"{value!r}, which is {value.type}" if isinstance(value, Expr) else repr(value)
-                raise SpecError(f"{use}: {field} takes an element of {describe_domain(domain)}, found {found}", where())
+                raise SpecError(
+                    f"in {use}, {field} takes an element of {describe_domain(domain)}, but got {found}", where()
+                )
             return value
         expr = lift(value)
         if expr.type != domain_type(domain):
             raise SpecError(
-                f"{use}: {field} takes {domain_type(domain)}, found {expr!r}, which is {expr.type}", where()
+                f"in {use}, {field} takes {domain_type(domain)}, but got {expr!r}, which is {expr.type}", where()
             )
         if isinstance(domain, range) and _is_outside(value, expr, domain):
-            raise SpecError(f"{use}: {field} lies within {describe_domain(domain)}, found {expr!r}", where())
+            raise SpecError(f"in {use}, {field} must lie within {describe_domain(domain)}, but got {expr!r}", where())
         return expr
 
 
@@ -84,10 +86,12 @@ def _is_outside(value: object, expr: Expr, domain: range) -> bool:
 def record(**fields: Any) -> RecordType:
     """A record type: each field has a domain (``bool``, an enum, a ``range``) or holds an element of a sort."""
     if not fields:
-        raise SpecError("record() takes at least one field", where())
+        raise SpecError("record() takes at least one field, as in record(size=range(4))", where())
     for name, domain in fields.items():
         if name.startswith("_") or name in _TAKEN or keyword.iskeyword(name):
-            raise SpecError(f"record(): a field cannot be named {name}", where())
+            raise SpecError(
+                f"a field cannot be named {name}, because records or Python use that name. Choose another", where()
+            )
         if not is_sort(domain):
             check_value_domain(domain, name)
     return RecordType(fields)
@@ -97,13 +101,13 @@ def record_type(use: str, given: object) -> RecordType:
     """``given`` as a record type, or SpecError."""
     if isinstance(given, RecordType):
         return given
-    raise SpecError(f"{use}: the fields must come from record(...), not {given!r}", where())
+    raise SpecError(f"the fields of {use} must come from record(...), not {given!r}", where())
 
 
 class Record(Derived):
     """A group of variables: ``pod.phase`` is the variable of that field, read and written as any other."""
 
-    _hint = "; write one of its fields"
+    _hint = ". Write one of its fields"
 
     def __init__(self, machine: Machine, name: str, index: object, of: RecordType, init: Mapping[str, Any]) -> None:
         super().__init__(machine, name)
@@ -112,10 +116,14 @@ class Record(Derived):
         for field in init:
             if field not in of.plain:
                 how = "starts as none" if field in of.elements else "is no field"
-                raise SpecError(f"{name}: {field} {how}; init has values for {', '.join(of.plain)}", where())
+                raise SpecError(
+                    f"the init of {name} has a value for {field}, which {how}. Give values only for "
+                    f"{', '.join(of.plain)}",
+                    where(),
+                )
         missing = [field for field in of.plain if field not in init]
         if missing:
-            raise SpecError(f"{name}: init has no value for {', '.join(missing)}", where())
+            raise SpecError(f"the init of {name} has no value for {', '.join(missing)}", where())
         self._variables = {field: self._declare(field, init) for field in of.fields}
 
     def _declare(self, field: str, init: Mapping[str, Any]) -> Any:
@@ -136,7 +144,7 @@ class Record(Derived):
     def assign(self, *index: Any, **values: Any) -> None:
         """Writes some fields at once: ``pod.assign(p, phase=Phase.BOUND, node=n)``."""
         if not values:
-            raise SpecError(f"{self.name}.assign() takes values of fields", where())
+            raise SpecError(f"{self.name}.assign() needs at least one field, written as FIELD=VALUE", where())
         for field, value in values.items():
             variable = getattr(self, field)
             match variable:
@@ -145,7 +153,7 @@ class Record(Derived):
                 case Variable() | ElementArray():
                     variable[index if len(index) != 1 else index[0]] = value
                 case _:
-                    raise SpecError(f"{self.name} is a single record, assign() takes no element", where())
+                    raise SpecError(f"{self.name} is a single record, so its assign() takes no element", where())
 
 
 def contents(of: RecordType) -> list[tuple[Const, ...]]:

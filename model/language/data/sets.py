@@ -53,7 +53,7 @@ if TYPE_CHECKING:
 class SetValue[T](NoPythonValue):
     """A set in the state before the step: one of the spec's, or what ``| & -`` make of two."""
 
-    _hint = "; ask contains(), size() or is_empty() first, as in after(waiting.contains(a))"
+    _hint = ". Ask contains(), size() or is_empty() first, as in after(waiting.contains(a))"
 
     def __init__(self, name: str, sorts: tuple[type[Sort], ...], holds: Callable[[Indices], Expr]) -> None:
         self._name = name
@@ -86,7 +86,7 @@ class SetValue[T](NoPythonValue):
     def _other(self, other: object, use: str) -> SetValue[T]:
         if not isinstance(other, SetValue) or other._sorts != self._sorts:
             wanted = ", ".join(s.__name__ for s in self._sorts)
-            raise SpecError(f"{use} takes a set of {wanted}, found {other!r}", where())
+            raise SpecError(f"{use} takes a set of {wanted}, but got {other!r}", where())
         return other
 
     def _combined(self, op: str, other: object, how: Callable[[Expr, Expr], Expr]) -> SetValue[T]:
@@ -127,24 +127,32 @@ class SetValue[T](NoPythonValue):
     if not TYPE_CHECKING:
 
         def __contains__(self, _):
-            raise SpecError(f"'in' has no meaning in a spec; write {self._name}.contains(...)", where())
+            raise SpecError(
+                f"'in' works on a set of the state only in an action or a property. Write {self._name}.contains(...)",
+                where(),
+            )
 
         def __iter__(self):
             sorts = ", ".join(s.__name__ for s in self._sorts)
             raise SpecError(
-                f"{self._name} has no elements while the spec is read; iterate over {sorts} and use "
+                f"a loop can go through {self._name} only in an action or a property. Iterate over {sorts} and use "
                 f"{self._name}.contains(...)",
                 where(),
             )
 
         def __len__(self):
-            raise SpecError(f"len() is not known while the spec is read; write {self._name}.size()", where())
+            raise SpecError(
+                f"len() works on a set of the state only in an action or a property. Write {self._name}.size()", where()
+            )
 
         def __getitem__(self, _) -> NoReturn:
-            raise SpecError(f"{self._name} is not indexed; write {self._name}.contains(...)", where())
+            raise SpecError(
+                f"{self._name} is a set, so it takes no index. To test for an element, write 'x in {self._name}'",
+                where(),
+            )
 
         def __lt__(self, _) -> NoReturn:
-            raise SpecError("sets compare with <= >= == !=", where())
+            raise SpecError("sets of the state cannot be compared with < or >. Use <=, >=, == or !=", where())
 
         __gt__ = __lt__
 
@@ -203,7 +211,10 @@ class BoundedSet[T](SetValue[T], Handle):
     if not TYPE_CHECKING:
 
         def __ior__(self, _) -> NoReturn:
-            raise SpecError(f"{self._name} is changed by add(), discard(), assign() and clear()", where())
+            raise SpecError(
+                f"this operator cannot change the set {self._name}. Use its add(), discard(), assign() or clear()",
+                where(),
+            )
 
         __iand__ = __isub__ = __ior__
 
@@ -216,9 +227,9 @@ class SetHandle(Derived):
         self.over = sorts_of(machine, name, over, 2)
         self.of = sorts_of(machine, name, of, 3 - len(self.over))
         if not self.of:
-            raise SpecError(f"{name}: a set must hold elements of a sort, not {of!r}", where())
+            raise SpecError(f"the set {name} must hold elements of a sort, not {of!r}", where())
         if not isinstance(full, bool):
-            raise SpecError(f"{name}: full must be True or False, not {full!r}", where())
+            raise SpecError(f"the option full of {name} must be True or False, not {full!r}", where())
         self.variable = variable_over(machine, name, (*self.over, *self.of), bool, full)
         machine.views.append(View((self.variable,), self.show, {}, Holder(name, self.over, False, self._size)))
 
@@ -248,7 +259,7 @@ class SetHandle(Derived):
 class SetFamily[I, T](Derived):
     """A set for each element (or pair): ``members[q]``."""
 
-    _hint = "; index it to get one set"
+    _hint = ". Index it to get one set"
 
     def __init__(self, handle: SetHandle) -> None:
         super().__init__(handle.machine, handle.name)
@@ -264,7 +275,7 @@ class SetFamily[I, T](Derived):
     if not TYPE_CHECKING:
 
         def __setitem__(self, index, value):
-            raise SpecError(f"a set is not assigned with =; write {self.name}[...].assign(...)", where())
+            raise SpecError(f"a set is not assigned with =. Write {self.name}[...].assign(...)", where())
 
 
 def declare_set(machine: Machine, name: str, of: object, over: object, full: bool) -> Any:

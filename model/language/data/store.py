@@ -85,8 +85,8 @@ class Traffic:
         loops = tuple(s for s in current.loops if not any(s is mine for mine in self.loops))
         if loops and self.store.ordered:
             raise SpecError(
-                f"{self.store.name}.send() inside a for statement over {type(loops[0]).__name__}: the order "
-                "of the messages is undefined; use order=Order.ANY, or a channel for each element",
+                f"{self.store.name}.send() stands inside a for statement over {type(loops[0]).__name__}, so the order "
+                "of the messages is undefined. Use order=Order.ANY, or a channel for each element",
                 where(),
             )
         self.sent.append(Sent(values, loops, conjunction(tuple(current.conditions)), where()))
@@ -95,8 +95,8 @@ class Traffic:
         """Record a removal. A step can make only one."""
         if self.taken is not None:
             raise SpecError(
-                f"{self.store.name} is received from at line {self.taken.at.line} and again here; an action "
-                "can receive one message per channel",
+                f"{self.store.name} is received from at line {self.taken.at.line} and again here. An action can "
+                "receive one message per channel, so split it into two actions",
                 where(),
             )
         self.taken = Taken(what, condition, where())
@@ -240,8 +240,8 @@ class Store(ABC):
         for each in current.pending.values():
             if isinstance(each, Traffic) and each.store is self and each.sent:
                 raise SpecError(
-                    f"{self.name} is read after it was written at line {each.sent[0].at.line}; reads see the state "
-                    "before the step, so read it first",
+                    f"{self.name} is read after it was written at line {each.sent[0].at.line}. A message arrives in a "
+                    "channel only after the step, so read the channel first",
                     where(),
                 )
 

@@ -27,7 +27,7 @@ def choose_subset[S: Sort](sort: type[S], name: str = "subset") -> SetValue[S]:
     """
     machine = recording("choose_subset()", Kind.ACTION).machine
     if machine is None or not is_sort(sort) or sort not in machine.sorts:
-        raise SpecError(f"choose_subset() takes a sort of this machine, found {sort!r}", where())
+        raise SpecError(f"choose_subset() takes a sort that m.sort has declared, but got {sort!r}", where())
     elements = machine.sorts[sort].names
     if isinstance(elements, Names):
         elements.size._used("is enumerated by choose_subset()")

@@ -56,15 +56,15 @@ EXPIRED = 0
 class Timer[I](Derived):
     """A timer, or one for each element. Its variable holds the units left, 0 for expired, -1 for off."""
 
-    _hint = "; ask running(), expired() or left()"
+    _hint = ". Ask its running(), expired() or left()"
 
     def __init__(self, machine: Machine, name: str, index: object, most: Any, urgent: object) -> None:
         super().__init__(machine, name)
         largest = most if is_open(most) else LARGEST  # a proof has unbounded integers
         if type(most) not in (int, Open) or not within((most,), 1, largest):
-            raise SpecError(f"{name}: most must be a number of units, at least 1, not {most!r}", where())
+            raise SpecError(f"the option most of {name} must be a number of units, at least 1, not {most!r}", where())
         if not isinstance(urgent, bool):
-            raise SpecError(f"{name}: urgent must be True or False, not {urgent!r}", where())
+            raise SpecError(f"the option urgent of {name} must be True or False, not {urgent!r}", where())
         self.sorts = sorts_of(machine, name, index, 2)
         self.most = most
         self.urgent = urgent
@@ -110,7 +110,7 @@ class Timer[I](Derived):
         if isinstance(value, Const) or is_open(given):
             number = value.raw if isinstance(value, Const) else given
             if not within((number,), EXPIRED, self.most):
-                raise SpecError(f"{self.name}: units must be within 0..{self.most}, not {number}", where())
+                raise SpecError(f"the units of {self.name} must be within 0..{self.most}, not {number}", where())
         else:  # -1 would be a timer that is off
             value = ite(compare("<", value, EXPIRED), OFF - 1, value)
         self.variable._write(indices, value)
@@ -153,9 +153,11 @@ def declare_clock(
         raise SpecError(f"clock {name} needs the timers that it advances, as in m.clock(timeout)", where())
     for timer in timers:
         if not isinstance(timer, Timer) or timer.machine is not machine:
-            raise SpecError(f"clock {name} takes timers of this machine, found {timer!r}", where())
+            raise SpecError(
+                f"clock {name} takes timers that m.timer has declared on this machine, but got {timer!r}", where()
+            )
         if timer.name not in machine.timers_without_clock:
-            raise SpecError(f"clock {name}: timer {timer.name} already has a clock", where())
+            raise SpecError(f"timer {timer.name} already has a clock. Leave it out of clock {name}", where())
         del machine.timers_without_clock[timer.name]
 
     def tick() -> None:

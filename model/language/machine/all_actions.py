@@ -38,7 +38,9 @@ def any_enabled(
     counted = tuple(action for action in machine.actions if action not in left_out)
     names_left_out = tuple(action.name for action in left_out)
     if arguments and not toward:
-        raise SpecError("any_enabled(arguments=...) needs the actions in toward=...", where())
+        raise SpecError(
+            "any_enabled(arguments=...) also needs toward=[...], with the actions that take those arguments", where()
+        )
     if not toward:
         return enabling.any_enabled(counted, names_left_out)
     goals = [
@@ -61,7 +63,11 @@ def progress(machine: Machine, but: Sequence[Callable[..., Any]]) -> Fairness:
     machine._actions_fixed_at = where()
     counted = tuple(action for action in machine.actions if not any(action is other for other in left_out))
     if not counted:
-        raise SpecError("progress() excludes every action", where())
+        raise SpecError(
+            "progress() excludes every action, so it assumes nothing. Declare the actions first, and leave at least "
+            "one out of but=[...]",
+            where(),
+        )
     return Fairness(strong=False, actions=counted, apart=(), at=where(), progress=True)
 
 
@@ -75,4 +81,8 @@ def check_not_too_late(machine: Machine, name: str, at: Location) -> None:
         timeout = machine.actions[-1]
         problem = f"action {name} comes after {timeout.name}, whose guard at {earlier} refers to all actions"
         raise SpecError(f"{problem}. {ADVICE_ON_TIMEOUTS}", at)
-    raise SpecError(f"action {name} comes after {earlier}, which refers to all actions; declare the action first", at)
+    raise SpecError(
+        f"action {name} is declared after {earlier}, which refers to all actions and would miss this one. Declare the "
+        "action first",
+        at,
+    )

@@ -49,9 +49,17 @@ def read_action(
     if python_state is not None:
         python_state.check()
     if result is not None:
-        raise SpecError(f"action {name} returns {result!r}; an action must not return a value", at)
+        raise SpecError(
+            f"action {name} returns {result!r}, but an action must not return a value. To change the state, assign to "
+            "a variable. To say when the action can happen, call require(...)",
+            at,
+        )
     if all(update.variable.is_local for update in recorded.updates):
-        raise SpecError(f"action {name} writes nothing", at)
+        raise SpecError(
+            f"action {name} writes no variable, so it would change nothing. Assign to a variable, as in held[j] = 1 "
+            "or free.next = 0. To let a run stop, declare a condition with @m.terminal",
+            at,
+        )
     if python_state is not None and recorded.stage is not None:
         aliases.note_handed_out(recorded, python_state.handed_out(), at)
     doc = inspect.cleandoc(body.__doc__ or "")

@@ -69,12 +69,17 @@ class _Carrier:
         if expr.stands_for is not None:
             # A variation computes it again from the guard, and would lose the copies.
             if self._first_changed(expr, source, target) is not None:
-                raise self._error("enabled() is used after later writes; keep it, as in was = local(m.enabled(...))")
+                raise self._error(
+                    "the result of enabled() is used after writes that change it. Keep its earlier value, as in was "
+                    "= local(m.enabled(...))"
+                )
             return expr
         if expr.stage is not None and expr.stage not in self._numbers:
             # Another body built it, so nothing says at which point of this one it is meant.
             if (name := self._first_changed(expr, 0, target)) is not None:
-                raise self._error(f"another action or property read this value of {name}; read it again here")
+                raise self._error(
+                    f"this value of {name} was read by another action or property. Read {name} again here"
+                )
             return expr
         if isinstance(expr, Read):
             if not self._changes(expr.variable, source, target):
@@ -103,7 +108,8 @@ class _Carrier:
         stage = self._stages[source]
         if not set(stage.picks) <= set(self._stages[target].picks):
             raise self._error(
-                f"this uses a value of {variable.label} from inside a loop that may have no pass; keep it in a local()"
+                f"this uses a value of {variable.label} from inside a loop that may never run. Keep the value in a "
+                "local() that you declare before the loop"
             )
         if (id(variable), source) not in self._copies:
             with standing_at(self._at):

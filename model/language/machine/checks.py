@@ -35,6 +35,10 @@ MAX_CELLS = 10_000
 MAX_INSTANCES = 1_000_000
 MAX_INITIAL = 10_000_000
 MAX_LEVELS = 200
+_OTHER_ARGUMENTS = (
+    ". For a number, a boolean or an enum, remove the parameter and call choose() in the action, as in "
+    "n = choose(range(3))"
+)
 _OPEN_START = (
     "a proof must know the initial value, so it cannot come from by_size. Write the formula itself, as in "
     "init=quota // 2, and prove with --any. Or put the value in an m.constant, and count from 0"
@@ -46,12 +50,16 @@ def element_names(sort: type[Sort], size: object, names: Sequence[object] | None
     """The names of a sort's elements. They must be distinct, and unambiguous inside the name of a cell."""
     if names is None:
         if type(size) not in (int, Size, Open) or not within((size,), 1, MAX_ELEMENTS):
-            raise SpecError(f"{sort.__name__}: size must be an integer from 1 to {MAX_ELEMENTS}, not {size!r}", where())
+            raise SpecError(
+                f"the size of {sort.__name__} must be an integer from 1 to {MAX_ELEMENTS}, not {size!r}", where()
+            )
         return names_of(sort.__name__.lower(), size)
     if isinstance(names, str) or not 1 <= len(names) <= MAX_ELEMENTS:
-        raise SpecError(f"{sort.__name__}: names must be a list of 1 to {MAX_ELEMENTS} names, not {names!r}", where())
+        raise SpecError(
+            f"the names of {sort.__name__} must be a list of 1 to {MAX_ELEMENTS} names, not {names!r}", where()
+        )
     if (size is not None and size != len(names)) or len(set(names)) != len(names):
-        raise SpecError(f"{sort.__name__}: names must be distinct, one per element, not {list(names)!r}", where())
+        raise SpecError(f"the names of {sort.__name__} must be distinct, one per element, not {list(names)!r}", where())
     checked: list[str] = []
     for name in names:
         if (
@@ -61,10 +69,17 @@ def element_names(sort: type[Sort], size: object, names: Sequence[object] | None
             or not name
             or set(name) & set(",[]{}()")
         ):
-            raise SpecError(f"{sort.__name__}: a name must be a string without , [ ] {{ }} ( ), not {name!r}", where())
+            raise SpecError(
+                f"the name of an element of {sort.__name__} must be a string without , [ ] {{ }} ( ), not {name!r}",
+                where(),
+            )
         if name == "none" or _COUNTED.search(name):
             meaning = "no element" if name == "none" else "several messages of one kind"
-            raise SpecError(f"{sort.__name__}: {name!r} would mean {meaning} in a trace; give it another name", where())
+            raise SpecError(
+                f"an element of {sort.__name__} cannot be named {name!r}, because that would mean {meaning} in a "
+                "trace. Give it another name",
+                where(),
+            )
         checked.append(name)
     return tuple(checked)
 
@@ -72,9 +87,9 @@ def element_names(sort: type[Sort], size: object, names: Sequence[object] | None
 def is_function(body: object, use: str) -> FunctionType:
     """Return ``body`` if it is an ordinary named function, or raise SpecError."""
     if not isinstance(body, FunctionType) or not body.__name__.isidentifier():
-        raise SpecError(f"{use} must be declared by a named function, not {body!r}", where())
+        raise SpecError(f"{use} must be declared by a named function, not {body!r}. Write it with def", where())
     if inspect.isgeneratorfunction(body) or inspect.iscoroutinefunction(body) or inspect.isasyncgenfunction(body):
-        message = f"{body.__name__}: the body of {use} must be an ordinary function, without yield or async"
+        message = f"{body.__name__} is {use}, so it must be an ordinary function, without yield or async"
         raise SpecError(message, definition(body.__code__))
     return body
 
@@ -121,17 +136,26 @@ def parameters(
             with_default = name
             continue
         if with_default is not None:
-            raise SpecError(f"{kind} {body.__name__}: parameter {name} must come before {with_default}", at)
-        if parameter.kind is parameter.KEYWORD_ONLY:
-            raise SpecError(f"{kind} {body.__name__}: parameter {name} must be positional; remove the '*'", at)
-        if not is_sort(sort) or parameter.kind is not parameter.POSITIONAL_OR_KEYWORD:
-            found = "nothing" if sort is None else getattr(sort, "__name__", repr(sort))
-            hint = " (for other values use choose())" if kind == "action" else ""
             raise SpecError(
-                f"{kind} {body.__name__}: parameter {name} must be annotated with a sort, found {found}{hint}", at
+                f"parameter {name} of {kind} {body.__name__} must come before {with_default}, which has a default", at
+            )
+        if parameter.kind is parameter.KEYWORD_ONLY:
+            raise SpecError(f"parameter {name} of {kind} {body.__name__} must be positional. Remove the '*'", at)
+        if not is_sort(sort) or parameter.kind is not parameter.POSITIONAL_OR_KEYWORD:
+            found = "no annotation" if sort is None else f"the annotation {getattr(sort, '__name__', repr(sort))}"
+            example = next((each.__name__ for each in machine.sorts), "Job")
+            hint = _OTHER_ARGUMENTS if kind == "action" else ""
+            raise SpecError(
+                f"parameter {name} of {kind} {body.__name__} must be annotated with a subclass of Sort, as in "
+                f"'{name}: {example}', but it has {found}{hint}",
+                at,
             )
         if sort not in machine.sorts:
-            raise SpecError(f"{kind} {body.__name__}: declare the sort first, with m.sort({sort.__name__}, ...)", at)
+            raise SpecError(
+                f"{kind} {body.__name__} uses {sort.__name__}, which has no size yet. Declare the sort first, as in "
+                f"m.sort({sort.__name__}, 2)",
+                at,
+            )
         symbols.append(sort(name))
     return tuple(symbols)
 
@@ -142,7 +166,11 @@ def check_action(machine: Machine, action: Action) -> None:
         _check_sort(machine, action.name, symbol, symbol.at)
     count = math.prod(map(len, argument_values(machine, action)))
     if count > MAX_INSTANCES:
-        raise SpecError(f"action {action.name} has {count:,} instances, more than {MAX_INSTANCES:,}", action.at)
+        raise SpecError(
+            f"action {action.name} has {count:,} combinations of arguments and choices, and the limit is "
+            f"{MAX_INSTANCES:,}. Use smaller sizes, or split the action",
+            action.at,
+        )
     bound = frozenset(s.uid for s in action.symbols)
     for guard in action.guards:
         check_expression(machine, action.name, guard.condition, bound, guard.at, action.updates)
@@ -150,7 +178,7 @@ def check_action(machine: Machine, action: Action) -> None:
         for symbol in update.binders:
             _check_sort(machine, action.name, symbol, update.at)
         if not machine._owns(update.variable):
-            raise SpecError(f"{action.name}: {update.variable.name} belongs to another machine", update.at)
+            raise SpecError(f"{action.name} writes {update.variable.name}, which belongs to another machine", update.at)
         inside = bound | {s.uid for s in (*update.binders, *(update.stage.bound if update.stage else ()))}
         for expr in (update.value, update.condition, *update.indices):
             check_expression(machine, action.name, expr, inside, update.at, action.updates)
@@ -185,24 +213,34 @@ def check_expression(
                 free = frozenset(s.uid for s in part.arguments if isinstance(s, Symbol))
             found = known[id(part)] = deepest + 1, free
         if found is None or found[0] > room:
-            raise SpecError(f"{owner}: the expression is nested too deeply; combine values with sum_, all_, any_", at)
+            raise SpecError(
+                f"an expression in {owner} is nested too deeply. Combine many values with sum, all or any, and not "
+                "one at a time",
+                at,
+            )
         return found
 
     if not visit(expr, MAX_LEVELS)[1] <= bound:
         symbol = next(free_symbols(expr, bound))
         used_at = at if isinstance(expr, Symbol) else expr.at
-        raise SpecError(f"{owner}: {symbol!r} is used outside the generator, loop or action that binds it", used_at)
+        raise SpecError(
+            f"in {owner}, {symbol!r} is used outside the generator, loop or action that defines it", used_at
+        )
     for part in parts:
         if isinstance(part, Op):
             kind = part.args[0].type
             if isinstance(kind, SortType) and part.op not in ("==", "!=") and not machine.sorts[kind.sort].ordered:
                 compares = f"{part!r} compares elements of {kind.sort.__name__}"
-                raise SpecError(f"{owner}: {compares}, which is not declared ordered=True", part.at)
+                raise SpecError(
+                    f"in {owner}, {compares}, which is not declared ordered=True. Add that option to m.sort, or "
+                    "compare with == or !=",
+                    part.at,
+                )
         elif isinstance(part, Read):
             if part.variable.is_local and not any(each.variable is part.variable for each in updates):
-                raise SpecError(f"{owner}: {part.variable.name} is local to another action", at)
+                raise SpecError(f"{owner} reads {part.variable.name}, which is local to another action", at)
             if not machine._owns(part.variable):
-                raise SpecError(f"{owner}: {part.variable.name} belongs to another machine", part.at)
+                raise SpecError(f"{owner} reads {part.variable.name}, which belongs to another machine", part.at)
         elif isinstance(part, Let):
             definition = part.definition
             updates = (*updates, *definition.updates)  # parents come first
@@ -211,18 +249,23 @@ def check_expression(
                 check_expression(machine, owner, definition.body, inside, at, updates)
         elif isinstance(part, Const):
             if isinstance(part.value, int) and abs(part.value) > LARGEST:
-                raise SpecError(f"{owner}: an integer must be within -2**40..2**40, not {part.value}", part.at)
+                raise SpecError(
+                    f"an integer in {owner} must be within -2**40..2**40, not {part.value}. Count in a larger unit",
+                    part.at,
+                )
         elif isinstance(part, Quantified):
             for symbol in part.symbols:
                 _check_sort(machine, owner, symbol, part.at)
         elif isinstance(part, Lookup) and not isinstance(part.table, Parameter):
             if id(part.table) not in map(id, machine.tables):
-                raise SpecError(f"{owner}: {part.table.name} belongs to another machine", part.at)
+                raise SpecError(f"{owner} reads {part.table.name}, which belongs to another machine", part.at)
 
 
 def _check_sort(machine: Machine, owner: str, symbol: Symbol, at: Location) -> None:
     if isinstance(symbol, Sort) and type(symbol) not in machine.sorts:
-        raise SpecError(f"{owner}: {type(symbol).__name__} is not declared in this machine", at)
+        raise SpecError(
+            f"{owner} uses {type(symbol).__name__}, which is not declared in this machine. Declare it with m.sort", at
+        )
 
 
 def property_function(machine: Machine, body: object) -> tuple[FunctionType, Location]:
@@ -231,18 +274,24 @@ def property_function(machine: Machine, body: object) -> tuple[FunctionType, Loc
     name, at = function.__name__, definition(function.__code__)
     closed(f"property {name}")
     if name in [p.name for p in machine._claims()]:
-        raise SpecError(f"two properties are named {name}", at)
+        raise SpecError(f"two properties are named {name}. Rename one of them", at)
     if name in BUILT_IN:
-        raise SpecError(f"{name} is a built-in property; choose another name", at)
+        raise SpecError(f"{name} is a built-in property. Choose another name", at)
     return function, at
 
 
 def claim(machine: Machine, name: str, result: object, bound: frozenset[int], at: Location) -> Expr:
     """The result of property ``name`` as a boolean expression. ``bound`` has the uids of its parameters."""
     if result is None:
-        raise SpecError(f"{name} returns nothing; it must return a boolean expression", at)
+        raise SpecError(
+            f"the property {name} returns nothing. End it with 'return CONDITION', where the condition is true or "
+            "false in each state",
+            at,
+        )
     if not isinstance(result, (Expr, bool, int, enum.Enum)) or (expr := lift(result)).type != BOOL:
-        raise SpecError(f"{name} must return a boolean expression, found {result!r}", at)
+        raise SpecError(
+            f"the property {name} must return a condition that is true or false, but it returns {result!r}", at
+        )
     check_expression(machine, name, expr, bound, at)
     return expr
 
@@ -250,18 +299,28 @@ def claim(machine: Machine, name: str, result: object, bound: frozenset[int], at
 def check_whole(machine: Machine) -> None:
     """The checks that need the whole machine."""
     if not machine.variables:
-        raise SpecError(f"{machine.name}: a spec needs at least one variable", None)
+        raise SpecError(
+            f"the spec {machine.name} needs at least one variable. Declare one with m.variable or m.scalar", None
+        )
     if not machine.actions:
-        raise SpecError(f"{machine.name}: a spec needs at least one action", None)
+        raise SpecError(
+            f"the spec {machine.name} needs at least one action. Put @m.action above a function that changes a "
+            "variable",
+            None,
+        )
     for name, at in machine.timers_without_clock.items():
-        raise SpecError(f"timer {name} belongs to no clock, so it would never expire; declare m.clock({name})", at)
+        raise SpecError(f"timer {name} belongs to no clock, so it would never expire. Declare m.clock({name})", at)
     combinations = 1
     for variable in machine.variables:
         for _, one_of in machine.initial_choices(variable):
             combinations *= len({Const(v).raw for v in one_of.values}) if len(one_of.values) > 1 else 1
             if combinations > MAX_INITIAL:
                 counted = f"combinations of initial values, counted up to {variable.name}"
-                raise SpecError(f"{machine.name}: more than {MAX_INITIAL:,} {counted}", variable.at)
+                raise SpecError(
+                    f"the spec {machine.name} has more than {MAX_INITIAL:,} {counted}. Give one_of fewer values, or "
+                    "let a first action choose them",
+                    variable.at,
+                )
 
 
 def check_initial(machine: Machine, variable: VariableBase) -> None:
@@ -272,7 +331,11 @@ def check_initial(machine: Machine, variable: VariableBase) -> None:
                 raise SpecError(f"{variable.name}: {_OPEN_START}", where())
             if not _is_in_domain(value, variable):
                 domain = describe_domain(variable.domain)
-                raise SpecError(f"{variable.name}: initial value {value!r} is not in {domain}", where())
+                raise SpecError(
+                    f"the initial value {value!r} of {variable.name} is not in {domain}. Change init, or the values "
+                    f"that {variable.name} can hold",
+                    where(),
+                )
 
 
 def _is_in_domain(value: Any, variable: VariableBase) -> bool:
@@ -295,7 +358,9 @@ def check_cells(machine: Machine, name: str, sorts: tuple[type[Sort], ...]) -> N
     """Check that a new variable over ``sorts`` keeps the state within `MAX_CELLS`."""
     cells = sum(_size(machine, v.sorts) for v in machine.variables) + _size(machine, sorts)
     if cells > MAX_CELLS:
-        raise SpecError(f"{name}: a state of {cells:,} values, more than {MAX_CELLS:,}", where())
+        raise SpecError(
+            f"with {name}, a state has {cells:,} values, and the limit is {MAX_CELLS:,}. Use smaller sizes", where()
+        )
 
 
 def _size(machine: Machine, sorts: tuple[type[Sort], ...]) -> int:

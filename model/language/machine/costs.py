@@ -56,7 +56,7 @@ class CostCells(VariableBase):
 class Cost(Derived):
     """What `Machine.cost` returns. In an action, write ``cost.add(amount)``, or with an index ``cost[j].add()``."""
 
-    _hint = "; a cost can only be added to"
+    _hint = ". A cost can only be added to"
 
     def __init__(self, machine: Machine, cells: VariableBase) -> None:
         super().__init__(machine, cells.name)
@@ -109,7 +109,11 @@ def declare_cost(machine: Machine, name: str, index: Any, at_most: int | None) -
         elif not machine._CAN_REPLACE:
             raise SpecError(f"two costs are named {name}", where())
         elif index is not None and sorts != cells.sorts:
-            raise SpecError(f"the cost {name} has another index in the spec that this one varies", where())
+            raise SpecError(
+                f"the cost {name} has another index in the spec that this one varies. Use the same index, or another "
+                "name",
+                where(),
+            )
         if at_most is not None:
             _declare_limit(machine, cells, at_most)
     return Cost(machine, cells)
@@ -117,7 +121,7 @@ def declare_cost(machine: Machine, name: str, index: Any, at_most: int | None) -
 
 def _declare_limit(machine: Machine, cells: VariableBase, at_most: int) -> None:
     if not (is_open(at_most) or type(at_most) is int) or at_most < 0:
-        raise SpecError(f"{cells.name}: at_most takes an integer from 0, not {at_most!r}", where())
+        raise SpecError(f"the limit at_most of {cells.name} must be an integer, 0 or more, not {at_most!r}", where())
     if _counter(machine, cells) is not None:
         raise SpecError(f"the cost {cells.name} has a limit already", where())
     values = range(at_most + 2)  # the last one stands for every total above the limit

@@ -132,7 +132,11 @@ def _add_property(machine: Machine, kind: PropertyKind, body: Callable[[], Any],
     name = function.__name__
     machine._note_scope()
     if any(parameter.default is parameter.empty for parameter in signature_of(function).parameters.values()):
-        raise SpecError(f"property {name} takes no parameters; quantify with all_(... for a in App)", at)
+        raise SpecError(
+            f"the property {name} takes no parameters. To state it for every element, remove them and return a "
+            "condition like all(held[j] <= 2 for j in Job)",
+            at,
+        )
     machine._check_code(function)
 
     def read() -> Property:

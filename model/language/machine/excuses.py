@@ -71,7 +71,7 @@ def names_of(machine: Machine, parts: Sequence[Part]) -> list[str]:
     names = [part.name if isinstance(part, Action) else getattr(part, "__name__", part) for part in parts]
     for name in names:
         if name not in known:
-            raise SpecError(f"{machine.name} has no action or property {name}; it has {', '.join(known)}", where())
+            raise SpecError(f"{machine.name} has no action or property {name}. It has {', '.join(known)}", where())
     return list(map(str, names))
 
 

@@ -37,8 +37,8 @@ def declaration[F: Callable[..., Any]](
     assumed = check_fairness(fairness if misplaced is None else misplaced, machine, kind.value, where())
     declared_at = where()
     if rank is not None and not isinstance(rank, FunctionType):
-        example = "rank=lambda: count_(waiting[a] for a in App)"
-        raise SpecError(f"@m.{kind.value}: rank takes a function, as in {example}", declared_at)
+        example = "rank=lambda: sum(waiting[a] for a in App)"
+        raise SpecError(f"the rank of @m.{kind.value} must be a function, as in {example}", declared_at)
 
     def declare(body: F) -> F:
         with machine._declaring("properties", body):
@@ -103,7 +103,9 @@ def _statement(
         return _Statement(None, checked(result))
     if kind is PropertyKind.LEADS_TO:
         if not isinstance(result, tuple) or len(result) != 2:
-            raise SpecError(f"{name} must return a pair (trigger, response), not {result!r}", at)
+            raise SpecError(
+                f"{name} must return a pair of conditions, as in 'return waiting[j], running[j]', not {result!r}", at
+            )
         return _Statement(checked(result[0]), checked(result[1]))
     listed = result if isinstance(result, tuple | list) else [result]
     if listed and all(map(declared_action, listed)):
@@ -128,6 +130,6 @@ def levels_of_rank(machine: Machine, claim: Property, rank: FunctionType, at: Lo
     results = result if isinstance(result, tuple | list) and result else [result]
     for level in results:
         if not isinstance(level, Expr | int) or lift(level).type != INT:
-            raise SpecError(f"{owner} must return an integer expression or a tuple of them, found {level!r}", at)
+            raise SpecError(f"{owner} must return an integer or a tuple of integers, but it returns {level!r}", at)
         checks.check_expression(reader(machine), owner, lift(level), bound, at)
     return tuple(map(lift, results))

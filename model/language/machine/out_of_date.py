@@ -103,8 +103,8 @@ def perhaps_lost_changes(provenance: Provenance) -> Iterator[Diagnostic]:
         if _was_seen(changer, reader) and _seems_further_down(changer, reader, notebook):
             yield Diagnostic.note(
                 MachineCode.MISSING_CHANGE,
-                f"{changer.label} changed an earlier {name}, and has not run since. "
-                f"This result is without that change; if the cell belongs above {reader.label}, run it again.",
+                f"{changer.label} changed an earlier {name}, and has not run since. This result is without that "
+                f"change. If the cell belongs above {reader.label}, run it again.",
             )
 
 

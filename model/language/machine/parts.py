@@ -97,7 +97,7 @@ class MachineParts:
             return
         if not sorts or len(values) != self.sorts[sorts[0]].size:
             wanted = f"{self.sorts[sorts[0]].size} values, one per {sorts[0].__name__}" if sorts else "a single value"
-            raise SpecError(f"{name}: expected {wanted}, found {len(values)}", where())
+            raise SpecError(f"{name} needs {wanted}, but got {len(values)}", where())
         for first, below in enumerate(values):
             for rest, value in self._per_element(name, sorts[1:], below):
                 yield (first, *rest), value

@@ -34,7 +34,11 @@ def mark_as_main(machine: Machine, properties: Sequence[Callable[..., Any] | str
     names = [str(getattr(claim, "__name__", claim)) for claim in properties]
     for name in names:
         if name not in known:
-            raise SpecError(f"main takes declared properties, not {name}; there are {', '.join(known)}", where())
+            raise SpecError(
+                f"m.main takes properties that are declared above it, and {name} is not one of them. They are "
+                f"{', '.join(known)}",
+                where(),
+            )
     machine.main_marks = machine.main_marks | dict.fromkeys(names, prove)
 
 
@@ -55,11 +59,11 @@ def declare_scope(machine: Machine, name: str, doc: str, parameters: dict[str, o
     closed("a scope")
     if not (str(name).isidentifier() and doc and parameters):
         example = 'm.scope("tight_quota", "The quota is the tightest limit.", quota=2)'
-        raise SpecError(f"a scope has a name, a sentence and parameters, as in {example}", where())
+        raise SpecError(f"m.scope takes a name, a sentence and at least one parameter, as in {example}", where())
     base = getattr(machine, "base", None)  # only a variation, a changed copy of a machine, has one
     inherited = () if base is None else base.scopes
     if any(scope.name == name and scope not in inherited for scope in (DEFAULT_SCOPE, *machine.scopes)):
-        raise SpecError(f"two scopes are named {name}", where())
+        raise SpecError(f"m.scope has two configurations named {name}. Rename one of them", where())
     others = [scope for scope in machine.scopes if scope.name != name]
     machine.scopes = [*others, Scope(name, doc, parameters)]
 

@@ -86,7 +86,7 @@ class _Reversible:
 
     def __reversed__(self) -> Iterator[Any]:
         if len(self._domains) > 1:
-            raise SpecError("reversed(in_order()) takes one sort, range or queue; nest the loops", where())
+            raise SpecError("reversed(in_order()) takes one sort, range or queue. Nest the loops", where())
         return _loop(sys._getframe(1), self._domains, self._key, self._is_taken, is_reversed=True)
 
 
@@ -114,7 +114,7 @@ def _loop(frame: FrameType, domains: tuple[Any, ...], key: Any, is_taken: Any, *
         inner = Stage((*outer.symbols, *symbols), outer.at, outer.picks)
         return _one_pass(current, frame, outer, inner, symbols if len(symbols) > 1 else symbols[0])
     if len(domains) > 1 or isinstance(domains[0], range):
-        raise SpecError("in_order() with a queue, key or where takes one sort or queue; nest the loops", where())
+        raise SpecError("in_order() with a queue, key or where takes one sort or queue. Nest the loops", where())
     begin_stage(current, frame, outer)
     pick = pick_in_turn(current, domains[0], names[0], key, is_taken, is_reversed=is_reversed)
     inner = Stage((*outer.symbols, pick.turn), outer.at, (*outer.picks, pick))
@@ -141,12 +141,17 @@ def sequential(use: str) -> Recording:
     """Return the open action, which must be able to begin a stage here."""
     current = recording(use, Kind.ACTION)
     if OPEN.quantifiers:
-        raise SpecError(f"{use} inside a generator; use it in a statement of its own", where())
+        raise SpecError(f"{use} cannot stand inside a generator. Use it in a statement of its own", where())
     if current.loops:
         sort = type(current.loops[-1]).__name__
-        raise SpecError(f"{use} inside a loop whose writes all happen at once; loop over in_order({sort})", where())
+        raise SpecError(
+            f"{use} cannot stand inside a loop whose writes all happen at once. Loop over in_order({sort})", where()
+        )
     if current.machine is None:
-        raise SpecError(f"an extension cannot use {use}; declare {current.name} anew", where())
+        raise SpecError(
+            f"a function that extends an action cannot use {use}. Declare the whole action {current.name} again",
+            where(),
+        )
     return current
 
 
@@ -216,7 +221,7 @@ def _one_pass(current: Recording, frame: FrameType, outer: Stage, inner: Stage, 
     if (name := names.changed(new_ones=False, spent=current.spent_names())) is not None:
         raise SpecError(
             f"{name} is changed inside an in_order loop: its body runs once, for a symbol, so {name} would not "
-            f"accumulate; write {name} = local(...) before the loop, and {name}.next = ... inside it",
+            f"accumulate. Write {name} = local(...) before the loop, and {name}.next = ... inside it",
             at,
         )
     state.check()

@@ -41,12 +41,19 @@ def declare_sort(
     """See `Machine.sort`."""
     closed("a sort")
     if not is_sort(sort):
-        raise SpecError(f"expected a subclass of Sort, found {sort!r}", where())
+        name = getattr(sort, "__name__", repr(sort))
+        raise SpecError(
+            f"{name} is not a subclass of Sort, which m.sort needs. Define it as in 'class Job(Sort): ...'", where()
+        )
     with machine._advising(sort.__name__):
         if sort in machine.sorts:
-            raise SpecError(f"{sort.__name__} is declared twice", where())
+            raise SpecError(f"{sort.__name__} is declared twice. Remove one call of m.sort", where())
     if revealed(symmetric) and ordered:
-        raise SpecError(f"{sort.__name__}: a sort cannot be both ordered and symmetric", where())
+        raise SpecError(
+            f"{sort.__name__} cannot be both ordered and symmetric, because an order tells its elements apart. Remove "
+            "one option",
+            where(),
+        )
     element_names = checks.element_names(sort, size, names)
     machine.sorts[sort] = SortDeclaration(
         sort=sort, names=element_names, symmetric=symmetric, ordered=ordered, at=where()
@@ -81,7 +88,7 @@ def declare_constant(machine: Machine, name: str, index: Any, values: Any) -> Ta
     for position, value in table.values.items():
         if not is_open(value) and (type(value) is not int or abs(value) > LARGEST):
             raise SpecError(
-                f"{name}{list(position)}: a constant must be an int within -2**40..2**40, not {value!r}", where()
+                f"the constant {name}{list(position)} must be an int within -2**40..2**40, not {value!r}", where()
             )
     # If ``values`` is a result of `by_size`, a proof must notice each read of an entry, so wrap them again.
     table.is_open = isinstance(values, Opaque)
@@ -102,7 +109,7 @@ def _checked_index(machine: Machine, name: str, index: Any) -> tuple[type[Sort],
 
 def check_declaration(machine: Machine, name: str, sorts: tuple[type[Sort], ...]) -> None:
     """Raise SpecError unless a new variable or table may have this name and these indices."""
-    closed("a variable or table")
+    closed("a variable or constant")
     machine._note_scope()
     if not name.isidentifier():
         raise SpecError(f"a name must be a Python identifier, not {name!r}", where())
@@ -110,9 +117,13 @@ def check_declaration(machine: Machine, name: str, sorts: tuple[type[Sort], ...]
         check_name_is_free(machine, name)
     for sort in sorts:
         if not is_sort(sort):
-            raise SpecError(f"{name}: an index must be a sort, not {sort!r}", where())
+            raise SpecError(f"the index of {name} must be a sort, which is a subclass of Sort, not {sort!r}", where())
         if sort not in machine.sorts:
-            raise SpecError(f"{name}: declare the sort first, with m.sort({sort.__name__}, ...)", where())
+            raise SpecError(
+                f"{name} uses {sort.__name__}, which has no size yet. Declare the sort first, as in "
+                f"m.sort({sort.__name__}, 2)",
+                where(),
+            )
 
 
 def check_name_is_free(machine: Machine, name: str) -> None:
@@ -120,4 +131,4 @@ def check_name_is_free(machine: Machine, name: str) -> None:
     variables = [variable.name for variable in machine.variables]
     tables = [table.name for table in machine.tables]
     if name in (*variables, *tables, *machine._groups):
-        raise SpecError(f"two variables or tables are named {name}", where())
+        raise SpecError(f"two variables or constants are named {name}. Rename one of them", where())

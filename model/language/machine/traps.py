@@ -44,8 +44,9 @@ def check_code(
         instruction = bytecode.instructions(body.__code__)[i]
         if (name := instruction.argval) in variables:
             raise SpecError(
-                f"{name} is a variable of the machine, and this only sets a Python name; write {name}[...] = ... "
-                f"or, for a single cell, {name}.next = ...; a set has add(), discard() and assign()",
+                f"this only sets a Python name, and does not change the variable {name} of the machine. Write "
+                f"{name}.next in place of {name} if it holds a single value, or {name}[...] if it has an index. To "
+                "change a set, use its add(), discard() or assign()",
                 _location(instruction, body.__code__),
             )
     found = list(_codes(body, set(), None))
@@ -206,8 +207,10 @@ class _Code:
             held, length = self._held(value)
             name = each.argval
             if name in cells and not is_read(self.code, each.offset, name) and not self._is_in(ast.Tuple, each):
-                message = f"this only sets the Python name {name}, not the cell that {name} was read from"
-                raise SpecError(f"{message}; assign to the cell itself", _location(each, self.code))
+                message = f"this only sets the Python name {name}, not the variable that {name} was read from"
+                raise SpecError(
+                    f"{message}. Assign to the variable itself, as in held[j] = ...", _location(each, self.code)
+                )
             is_cell = length == len(value) or self.instructions[i - 1].opname == "BINARY_SUBSCR"
             if is_cell and isinstance(held, (VariableBase, ElementArray)) and name.isidentifier():  # not pytest's
                 cells.add(name)
@@ -221,7 +224,7 @@ class _Code:
             is_variable = length == len(operand) and isinstance(held, (VariableBase, Handle))
             if not (is_variable and self._is_in(ast.AnnAssign, last)):
                 return
-            problem = f"':' annotates {last.argval}; use = for a write"
+            problem = f"':' annotates {last.argval}. Use = for a write"
         elif last.opname in _NAMES or last.opname == "LOAD_ATTR":
             problem = f"{last.argval} is not called, assigned, returned or passed to require()"
         elif last.opname == "CALL" and any(
@@ -230,10 +233,10 @@ class _Code:
             and each.positions == last.positions
             for each in self.instructions[:end]
         ):
-            problem = "the generator never runs; use a for statement, or require(all_(...))"
+            problem = "the generator never runs. Use a for statement, or require(all(...))"
         else:
             return
-        raise SpecError(f"this statement has no effect: {problem}", _location(last, self.code))
+        raise SpecError(f"this statement has no effect, because {problem}", _location(last, self.code))
 
     def _is_in(self, kind: type[ast.expr | ast.stmt], instruction: bytecode.Instruction) -> bool:
         """Whether the source has a ``kind`` on the instruction's line. It is slow, so ask only before an error."""
@@ -243,7 +246,7 @@ class _Code:
         held, length = self._held(operand)
         if length == len(operand) and isinstance(held, FunctionType) and not hasattr(held, "__gangproof_action__"):
             name = self.instructions[operand.stop - 1].argval
-            message = f"{name} is a function; call it: {name}(...)"
+            message = f"{name} is a function. Call it, as in {name}(...)"
             raise SpecError(message, _location(use, self.code))
 
     def _is_element(self, operand: range) -> bool:

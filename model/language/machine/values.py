@@ -31,7 +31,7 @@ from model.language.vocabulary.shares import Share
 class Cells[I, V](NoPythonValue):
     """The values that the cells of a variable had at one point of an action."""
 
-    _hint = " without its index"
+    _hint = ". Give it its index"
 
     def __init__(self, name: str, variable: VariableBase, *, holds_elements: bool = False) -> None:
         symbols = fresh(variable.sorts)
@@ -52,7 +52,7 @@ class Cells[I, V](NoPythonValue):
         return cast(V, DefinedElement(f"{self._name}[{', '.join(map(repr, selection.given))}]", is_held, True))
 
     def __eq__(self, other: object) -> bool:
-        raise SpecError(f"{self._name} is compared without its index; write {self._name}[...]", where())
+        raise SpecError(f"{self._name} is compared without its index. Write {self._name}[...]", where())
 
     __hash__ = NoPythonValue.__hash__
 
@@ -92,7 +92,7 @@ def let(value: Any) -> Any:
     if isinstance(value, ElementArray):
         return _built(Cells(name, value.variable, holds_elements=True))
     if isinstance(value, Handle):
-        raise SpecError(f"let() cannot keep all of {value!r}; keep one of its values, such as its length", where())
+        raise SpecError(f"let() cannot keep all of {value!r}. Keep one of its values, such as its length", where())
     expr = lift(value)
     if isinstance(expr, Const | Symbol):
         return expr
@@ -128,7 +128,7 @@ def local(init: Operand, *, over: Any = None) -> Any:
     """
     current, frame, value = sequential("local()"), sys._getframe(1), lift(init)
     if isinstance(value.type, SortType):
-        raise SpecError("local() cannot hold an element; mark it, as in local(False, over=Job)", where())
+        raise SpecError("local() cannot hold an element. Mark it, as in local(False, over=Job)", where())
     assert current.machine is not None
     sorts = sorts_of(current.machine, "local()", over, 3)
     name = current.unique(_assigned_name(frame) or "local")

@@ -4,11 +4,12 @@ A statement is reported if Python discards its value, it records no guard or wri
 builds ends up in the spec. This also covers a helper that is called without ``require``.
 """
 
+import ast
 from collections.abc import Iterable, Sequence
 from types import CodeType
 
 from model.language.python import bytecode
-from model.language.python.errors import Location, SpecError
+from model.language.python.errors import Location, SpecError, nodes_at, quoted
 from model.language.python.origins import Call, Site
 
 _Statement = tuple[tuple[int, int], Location]
@@ -27,11 +28,18 @@ def check_statements(sites: Sequence[Site], used: Iterable[object]) -> None:
     for at, inside in suspects:
         values = [value for site in inside for value in site.built]
         if values and kept.isdisjoint(map(id, values)):
-            raise SpecError(
-                f"this statement has no effect: {values[-1]!r} is computed and discarded; "
-                "use = for a write, require(...) for a guard, or return in a property",
-                at,
-            )
+            raise without_effect(values[-1], at)
+
+
+def without_effect(value: object, at: Location) -> SpecError:
+    """Return the error for the statement at ``at``, which computes ``value`` and drops it."""
+    statements = [node.value for node in nodes_at(at) if isinstance(node, ast.Expr)]
+    written = statements[0] if len(statements) == 1 else None
+    advice = "In an action, pass a condition to require(...). In a property, put 'return' before it"
+    if isinstance(written, ast.Compare) and isinstance(written.ops[0], ast.Eq):
+        advice = f"To assign a value, write = in place of ==. {advice}"
+    shown = repr(value) if written is None else quoted(written)
+    return SpecError(f"this statement has no effect: {shown} is computed and discarded. {advice}", at)
 
 
 def _dropping_statements(call: Call, offset: int, around: dict[Call, list[_Statement]]) -> list[_Statement]:

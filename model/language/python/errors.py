@@ -6,7 +6,6 @@ import enum
 import functools
 import linecache
 import os
-import re
 import sys
 from collections.abc import Iterator
 from contextvars import ContextVar
@@ -22,9 +21,9 @@ LANGUAGE = str(Path(__file__).parents[1]) + os.sep
 # `contextlib` enters the language's own context managers, and `enum` makes the comparisons of `phase in Phase`.
 INSIDE = (LANGUAGE, contextlib.__file__, enum.__file__)
 ADVICE_ON_TIMEOUTS = (
-    "For a timeout that fires only if nothing else can, declare it after all other actions, and write "
-    "require(~m.any_enabled()), without `but`. If there are several, list the other actions in each: "
-    "require(~any_(m.enabled(other) for other in (start, finish)))"
+    "For a timeout that happens only if nothing else can, declare it after all other actions, and write require(not "
+    "m.any_enabled()), without `but`. If there are several timeouts, list the other actions in each: require(not "
+    "any(m.enabled(other) for other in (start, finish)))"
 )
 
 
@@ -60,7 +59,8 @@ class SpecError(UserError):
     def add_advice(self, advice: str) -> None:
         """Append a sentence to the message, unless it is there already."""
         if advice not in self.message:
-            self.message = f"{self.message.removesuffix('.')}. {advice}"
+            stop = "" if self.message.endswith((".", "?")) else "."
+            self.message = f"{self.message}{stop} {advice}"
             self.args = (f"{self.at}: {self.message}" if self.at else self.message,)
 
     @property
@@ -184,27 +184,7 @@ def raised_at(traceback: TracebackType | None) -> Location | None:
     return found
 
 
-def explained(error: BaseException) -> str:
-    """The message for ``error``. For a misspelt enum member it lists the members."""
-    if isinstance(error, AttributeError) and isinstance(error.obj, enum.EnumType):
-        members: list[enum.Enum] = list(error.obj)
-        names = ", ".join(member.name for member in members)
-        return f"{error.obj.__name__} has no member {error.name}; it has {names or 'none'}"
-    if isinstance(error, AttributeError) and type(error.obj).__module__.startswith("model.language"):
-        return f"{error.obj!r} has no attribute {error.name}"
-    if (name := _missing_name(error)) in sys.modules["model.language"].__all__:
-        return f"{type(error).__name__}: {error}; write: from model.language import {name}"
-    if type(error) is NameError and (at := raised_at(error.__traceback__)):
-        if re.search(rf"any_enabled\(but=\[[^]]*\b{error.name}\b", linecache.getline(at.file, at.line)):
-            return f"{error.name} is not declared yet. {ADVICE_ON_TIMEOUTS}"
-    if type(error) is TypeError:
-        return f"{type(error).__name__}: {error}{precedence_hint(raised_at(error.__traceback__))}"
-    return str(error) if isinstance(error, UserError) else f"{type(error).__name__}: {error}"
-
-
-def _missing_name(error: BaseException) -> str | None:
-    """Return the name that was not imported, or that was looked for in ``gangproof``."""
-    if type(error) is NameError or (type(error) is AttributeError and error.obj is sys.modules["gangproof"]):
-        return error.name
-    found = re.match(r"cannot import name '(\w+)' from 'gangproof'", str(error))
-    return found[1] if found else None
+def quoted(node: ast.AST) -> str:
+    """Return the source of ``node`` for a message."""
+    text = ast.unparse(node)
+    return f"'{text}'" if len(text) <= 60 else f"'{text[:57]}...'"

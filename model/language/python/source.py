@@ -86,11 +86,12 @@ def remember(code: CodeType) -> list[str]:
 @bytecode.per_code
 def source_of(code: CodeType) -> Source | None:
     """Return the source of the file that defines ``code``."""
-    return _parsed(code.co_filename, "".join(remember(code)))
+    return parsed(code.co_filename, "".join(remember(code)))
 
 
 @functools.lru_cache(maxsize=100)
-def _parsed(file: str, text: str) -> Source | None:
+def parsed(file: str, text: str) -> Source | None:
+    """Return the source with this text, or None if it is empty or invalid."""
     try:
         return Source(file, text) if text else None
     except SyntaxError, ValueError:

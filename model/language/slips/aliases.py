@@ -74,12 +74,12 @@ def findings(recording: Recording) -> Iterator[tuple[Location, str]]:
         stages = recording.stages[since:-1]  # nothing reads the writes of the last stage
         if any(u.variable is variable and (u.stage or recording.stages[0]) in stages for u in recording.updates):
             problem = f"{name} refers to {variable.label} itself, so it changes with each later write"
-            yield at, f"{problem}; to keep the value that it has here, use let()"
+            yield at, f"{problem}. To keep the value that it has here, use let()"
             kept.add(id(variable))
     yield from working_copies.findings(recording, kept)
     for at, name in recording.repeated_locals.items():
         problem = f"{name} holds one local variable several times, so a write to one item changes all"
-        yield at, f"{problem}; call local() for each"
+        yield at, f"{problem}. Call local() for each"
 
 
 def _holds_a_local_twice(value: object) -> bool:

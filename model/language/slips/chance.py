@@ -24,21 +24,21 @@ from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
 from typing import TYPE_CHECKING, Final, cast
 
 from gangproof.runtime.owners import Owner, Source, owner_of
-from model.language.python.errors import Location
+from model.language.python.errors import Location, quoted
 from model.language.python.source import nodes_in, source_of
-from model.language.slips.names import UNKNOWN, File, Names, opened, quoted
+from model.language.slips.names import UNKNOWN, File, Names, opened
 from model.language.terms.environments import Directory
 
 if TYPE_CHECKING:
     from model.language.slips import Audit
 
 _IN_A_BODY: Final = (
-    "is evaluated once, while the spec is read, and not in each step. "
-    "For a value that may differ, use choose(); for time that passes, m.timer()"
+    "is evaluated once, while the spec is read, and not in each step. To let gangproof try every value, use "
+    "choose(), as in choose(range(3)). For time that passes, use m.timer()"
 )
 _WITHOUT_SEED: Final = (
-    "has no seed, so each call checks another spec. Use one_of() for any initial value, a parameter for a size, "
-    "or a generator such as random.Random(0)"
+    "has no seed, so each call checks another spec. Use one_of() for any initial value, a parameter for a size, or a "
+    "seeded generator such as random.Random(0)"
 )
 _CLOCKS: Final = (
     *(time.time, time.time_ns, time.monotonic, time.monotonic_ns, time.perf_counter, time.process_time),

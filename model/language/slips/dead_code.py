@@ -7,9 +7,9 @@ import inspect
 import itertools
 from collections.abc import Collection, Iterator
 
-from model.language.python.errors import Location, SpecError
+from model.language.python.errors import Location, SpecError, quoted
 from model.language.python.source import nodes_in
-from model.language.slips.names import UNKNOWN, File, quoted
+from model.language.slips.names import UNKNOWN, File
 from model.language.terms.refused import NoPythonValue
 
 type Findings = Iterator[tuple[ast.stmt | ast.expr | ast.excepthandler | ast.pattern, str]]
@@ -24,23 +24,28 @@ def findings(node: ast.AST, file: File, reached: Collection[Location]) -> Findin
         yield from _defined_twice(node, file.source.parents[node])
     for test in _tests(node):
         if (why := _why_fixed(test, file)) is not None:
-            yield test, f"{quoted(test)} is a test with a fixed result, so some code never runs: {why}"
+            problem = f"{quoted(test)} is a test with a fixed result, so some code never runs. The reason is that {why}"
+            yield test, problem
     match node:
         case ast.If():
             yield from _repeated_tests(node)
         case ast.For(body=[*_, last]) if isinstance(way_out := _way_out(last), ast.Return | ast.Break):
             if not any(isinstance(each, ast.Continue) for each in nodes_in(node)):
-                yield way_out, f"this ends the loop of line {node.lineno} in its first round"
+                yield way_out, f"this ends the loop of line {node.lineno} in its first round. Check its indentation"
         case ast.Expr(value=value) if _is_stray(value) and not isinstance(file.source.parents[node], ast.Module):
-            yield node, f"{quoted(value)} stands alone, so it has no effect; continue a line inside parentheses"
+            yield node, f"{quoted(value)} stands alone, so it has no effect. Continue a line inside parentheses"
         case ast.Expr(value=value) if file.is_iterator(value):
-            yield node, f"{quoted(value)} is lazy, so its code never runs"
+            yield node, f"{quoted(value)} is lazy, so its code never runs. Use a for statement"
         case ast.FunctionDef(name=name, decorator_list=[_, *_] as decorators) if not file.mentions(name):
             is_pythons = all(
                 getattr(file.value(each), "__module__", "") in ("builtins", "functools") for each in decorators
             )
             if is_pythons and isinstance(file.source.parents[node], ast.FunctionDef) and not name.startswith("_"):
-                yield node, f"{name} is never used, and its decorator is not one of the machine's"
+                problem = (
+                    f"{name} is never used, and its decorator is not one of the machine's, such as @m.action or "
+                    "@m.always"
+                )
+                yield node, problem
         case ast.Try(body=body, handlers=handlers):
             for handler in handlers:
                 if not isinstance(_way_out(handler.body[-1]), ast.Raise):
@@ -140,11 +145,11 @@ def _why_fixed(test: ast.expr, file: File) -> str | None:
     value = file.value(test)
     match test:
         case ast.UnaryOp(op=ast.Invert()) if not file.is_symbolic(test):
-            return "on a Python bool, ~ gives -1 or -2, which are both true; use 'not'"
+            return "on a Python bool, ~ gives -1 or -2, which are both true. Use 'not'"
         case ast.BinOp(op=ast.BitOr(), left=left, right=right):
             return next((_why_fixed(each, file) for each in (left, right) if isinstance(each, ast.UnaryOp)), None)
         case ast.Attribute(value=owner) if isinstance(value, enum.Enum) and isinstance(file.value(owner), type):
-            return "it is a constant; compare with each member, as in among(x, A, B)"
+            return "it is a constant. To compare with several members, write 'x in (A, B)'"
         case ast.Name(id=name) if _is_constant(test, file):
             return f"{name} is always true"
         case ast.Name() if file.always(test, lambda each: isinstance(getattr(each, "op", None), ast.Invert)):
@@ -215,7 +220,10 @@ def _swallowed(
         caught is None
         or any(file.value(each) in _MISTAKES for each in nodes_in(caught) if isinstance(file.value(each), type))
     ):
-        yield handler, f"this would hide a mistake in line {statements[0].lineno}, and the spec would go on without it"
+        problem = (
+            f"this would hide a mistake in line {statements[0].lineno}, and the spec would go on without that line"
+        )
+        yield handler, problem
     for each in statements:
         lines = range(each.lineno, (each.end_lineno or each.lineno) + 1)
         around = itertools.takewhile(lambda node: node is not file.source.parents[body[0]], file.source.ancestors(each))

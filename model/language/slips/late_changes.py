@@ -49,8 +49,8 @@ def findings(machine: Machine, names: Names) -> Iterator[tuple[Location, str]]:
             name = changed[0].name or "a default argument"
             yield (
                 part.at,
-                f"{name} changes after {part.name} is declared, and {part.name} does not see the change; "
-                f"give {name} its final value first, or use a second name",
+                f"{name} changes after {part.name} is declared, and {part.name} does not see the change. Give {name} "
+                "its final value first, or use a second name",
             )
 
 

@@ -9,10 +9,10 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from model.language.python import bytecode
 from model.language.python.blocks import is_read
-from model.language.python.errors import Location
+from model.language.python.errors import Location, quoted
 from model.language.python.origins import Call, Site
 from model.language.python.source import Function, nodes_in, source_of
-from model.language.slips.names import Comprehension, File, Names, quoted
+from model.language.slips.names import Comprehension, File, Names
 from model.language.terms.expressions import Const, Expr, Symbol
 from model.language.terms.walking import children
 

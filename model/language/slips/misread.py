@@ -5,10 +5,10 @@ import enum
 import itertools
 from collections.abc import Collection
 
-from model.language.python.errors import Location
+from model.language.python.errors import Location, quoted
 from model.language.python.source import Function, nodes_in
 from model.language.slips.dead_code import Findings
-from model.language.slips.names import UNKNOWN, File, quoted
+from model.language.slips.names import UNKNOWN, File
 from model.language.terms.indexing import ComputedElement
 from model.language.terms.types import EnumType
 from model.language.terms.variables import Scalar
@@ -20,13 +20,13 @@ def findings(node: ast.AST, file: File, _: Collection[Location]) -> Findings:
     """Yield the places in ``node`` itself, not in its children, with their problems."""
     match node:
         case ast.UnaryOp(op=ast.Invert(), operand=operand) if _is_python_bool(operand, file):
-            yield node, f"{quoted(node)} is -1 or -2, because ~ negates only expressions; use 'not'"
+            yield node, f"{quoted(node)} is -1 or -2, because ~ does not negate a Python bool. Use 'not'"
         case ast.Assign(targets=[ast.Subscript() | ast.Attribute()], value=ast.UnaryOp(op=ast.UAdd())):
-            yield node, "'=+' assigns; to add, write '+='"
+            yield node, "'=+' assigns, and does not add. To add, write '+='"
         case ast.Assign(targets=[ast.Name() as name], value=value) if _is_never_read(name, value, file):
             yield node, f"{name.id} is never used, so what it holds is not part of the spec"
         case ast.Assign(targets=[_, _, *_], value=ast.Call(func=function)) if file.is_language(function, "local"):
-            yield node, f"{quoted(node)} gives several names to one variable; call local() for each"
+            yield node, f"{quoted(node)} gives several names to one variable. Call local() for each"
         case ast.Expr(value=value) if _is_outside_bodies(node, file) and _is_condition(value, file):
             yield node, f"{quoted(value)} is outside any action or property, so it is not part of the spec"
         case ast.Compare(left=left, comparators=[right]) if file.is_symbolic(node):
@@ -74,7 +74,7 @@ def descriptions(node: ast.AST, file: File, translated: Collection[Location]) ->
         return
     if any(_is_tested(use, file) for use in _uses_of(node, file)):
         value = ast.unparse(subject)
-        yield node, f"{quoted(node)} describes {value}, and is the same in every state; compare {value} itself"
+        yield node, f"{quoted(node)} describes {value}, and is the same in every state. Compare {value} itself"
 
 
 def _is_one_value(node: ast.expr, file: File) -> bool:
@@ -170,10 +170,10 @@ def _two_values_at_once(node: ast.BinOp, file: File) -> Findings:
     """``(x != A) | (x != B)`` is always true, and ``(x == A) & (x == B)`` is never true."""
     if isinstance(node.op, ast.BitOr):
         comparison: type[ast.cmpop] = ast.NotEq
-        problem = "one of them is always true; for 'neither', use &"
+        problem = "one of them is always true. For 'neither', use &"
     elif isinstance(node.op, ast.BitAnd):
         comparison = ast.Eq
-        problem = "one of them is always false; for 'either', use |"
+        problem = "one of them is always false. For 'either', use |"
     else:
         return
     first_tests: dict[str, ast.Compare] = {}
@@ -211,7 +211,11 @@ def _alternatives(operands: list[ast.expr], file: File) -> Findings:
                     continue
             case _:
                 continue
-        yield each, f"Python makes one value of {quoted(each)}; to compare with several, use among(x, A, B)"
+        problem = (
+            f"Python makes one value of {quoted(each)}, so only that value is compared. To compare with several, "
+            "write 'x in (A, B)'"
+        )
+        yield each, problem
 
 
 def _call(node: ast.Call, file: File) -> Findings:
@@ -223,14 +227,22 @@ def _call(node: ast.Call, file: File) -> Findings:
         )
         is_asserted = any(isinstance(each, ast.Assert) for each in file.source.ancestors(node))
         if not about_language and not is_asserted and not (file.value(node.func) is getattr and len(node.args) == 2):
-            yield node, f"{quoted(node)} inspects a symbol, not its value, so it is the same in every state"
+            problem = (
+                f"{quoted(node)} inspects gangproof's stand-in for a value, and not the value, so it is the same in "
+                "every state"
+            )
+            yield node, problem
     elif file.is_language(node.func, "among", "one_of", "implies", "require"):
         yield from _repeated(node.args)
         yield from _alternatives(node.args, file) if file.is_language(node.func, "among", "one_of") else ()
     elif file.is_language(node.func, "any_", "count_") and node.args:
         match node.args[0]:
             case ast.GeneratorExp(elt=ast.Call(func=inner) as body) if file.is_language(inner, "implies"):
-                yield body, f"{quoted(body)} is true for every element for which its premise is false; use & here"
+                problem = (
+                    f"{quoted(body)} is true for every element for which its first argument is false. To require both "
+                    "conditions, use 'and', or & in core words"
+                )
+                yield body, problem
     elif file.is_language(node.func, "ite"):
         yield from _repeated(node.args[1:])
 
@@ -244,7 +256,8 @@ def _unused_elements(node: ast.GeneratorExp, file: File) -> Findings:
             is_hidden = any(ast.dump(later) == ast.dump(target) for later, _ in bound[number + 1 :])
             is_used = any(each.id == target.id and file.owner(each) is node for each in names)
             if is_hidden or (not is_used and any(file.sort_of(each) is file.value(sort) for each in names)):
-                yield target, f"this quantifier never uses its {target.id}, but another element of {ast.unparse(sort)}"
+                problem = f"this generator never uses its {target.id}, but uses another element of {ast.unparse(sort)}"
+                yield target, problem
 
 
 def _unused_parameters(node: ast.FunctionDef, file: File) -> Findings:
@@ -259,7 +272,7 @@ def _unused_parameters(node: ast.FunctionDef, file: File) -> Findings:
         if not name.startswith("_") and (
             others := [each for each in sorts if each in read and sorts[each] is sorts[name]]
         ):
-            yield node, f"{node.name} never uses its parameter {name}, but {others[0]} of the same sort"
+            yield node, f"{node.name} never uses its parameter {name}, but uses {others[0]}, which is of the same sort"
 
 
 def _used_up(node: ast.Name | ast.Attribute, file: File) -> Findings:
@@ -273,7 +286,7 @@ def _used_up(node: ast.Name | ast.Attribute, file: File) -> Findings:
         is_shared = owner is file.source.tree and owner not in file.values  # by every machine that is built
         if not (is_second or is_shared or _is_repeated(node, stores[0] if stores else owner, file)):
             return
-    yield node, f"{ast.unparse(node)} is an iterator, which is empty after its first use; make it a list"
+    yield node, f"{ast.unparse(node)} is an iterator, which is empty after its first use. Make it a list"
 
 
 def _is_consumed(node: ast.expr, file: File) -> bool:
@@ -324,7 +337,11 @@ def _late_binding(node: Function | ast.GeneratorExp, file: File) -> Findings:
             loop = next(each for each in file.source.ancestors(store) if not isinstance(each, ast.Tuple))
             is_around = loop in around or (isinstance(loop, ast.comprehension) and file.source.parents[loop] in around)
             if isinstance(loop, ast.For | ast.comprehension) and is_around and not file.is_sort(loop.iter):
-                yield name, f"this runs after its loop, so {name.id} always has its last value"
+                problem = (
+                    f"this runs after its loop has ended, so {name.id} always has its last value. Keep the value in a "
+                    f"default argument, as in {name.id}={name.id}"
+                )
+                yield name, problem
 
 
 def _is_stored(node: ast.AST, file: File) -> bool:

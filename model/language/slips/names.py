@@ -331,9 +331,3 @@ def parameters(function: Function) -> list[str]:
     return [
         each.arg for each in (*given.posonlyargs, *given.args, *given.kwonlyargs, given.vararg, given.kwarg) if each
     ]
-
-
-def quoted(node: ast.AST) -> str:
-    """Return the source of ``node`` for a message."""
-    text = ast.unparse(node)
-    return f"'{text}'" if len(text) <= 60 else f"'{text[:57]}...'"

@@ -19,9 +19,9 @@ from typing import TYPE_CHECKING, Final
 from gangproof.runtime.owners import owner_of
 from gangproof.runtime.signatures import signature_of
 from model.language.python.bytecode import is_module_code
-from model.language.python.errors import Location
+from model.language.python.errors import Location, quoted
 from model.language.python.source import nodes_in, source_of
-from model.language.slips.names import File, Names, opened, quoted
+from model.language.slips.names import File, Names, opened
 from model.language.terms.environments import Environment
 from model.language.terms.identity import USE_EQUALITY, is_users_identity_test
 from model.language.terms.refused import NoPythonValue

@@ -17,10 +17,10 @@ from typing import Final
 from gangproof.runtime.owners import owner_of
 from model.language.data.elements import ElementArray
 from model.language.data.mappings import FixedMapping
-from model.language.python.errors import Location
+from model.language.python.errors import Location, quoted
 from model.language.python.source import Function, nodes_in
 from model.language.slips.dead_code import Findings
-from model.language.slips.names import File, opened, parameters, quoted
+from model.language.slips.names import File, opened, parameters
 from model.language.terms.identity import USE_IS_NONE
 
 _IDENTITY_TESTS: Final = (operator.is_, operator.is_not, operator.is_none, operator.is_not_none)

@@ -35,11 +35,15 @@ def _trivial_property(claim: Property, names: Names) -> Iterator[tuple[Location,
         if not any(isinstance(each, After) and _reads(each) for each in parts):
             yield claim.at, f"{claim.name} reads no variable with after(), so it says nothing about a step"
         for each in filter(_compares_with_itself, parts):
-            yield each.at, f"both sides of {each!r} are read in the same state; put after() around one of them"
+            yield each.at, f"both sides of {each!r} are read in the same state. Put after() around one of them"
     elif claim.kind is PropertyKind.SOMETIMES and _is_implication(claim.condition):
-        yield claim.condition.at, f"{claim.name} is reached wherever its premise is false; use & instead of implies"
+        problem = (
+            f"{claim.name} is reached wherever the first argument of implies is false. To require both conditions, "
+            "use 'and', or & in core words"
+        )
+        yield claim.condition.at, problem
     elif claim.trigger is not None and repr(claim.trigger) == repr(claim.condition):
-        yield claim.at, f"{claim.name} says that a condition leads to itself"
+        yield claim.at, f"{claim.name} says that a condition leads to itself, which is always true"
 
 
 def _enum_aliases(machine: Machine, names: Names) -> Iterator[tuple[Location, str]]:
@@ -88,7 +92,7 @@ def _aliases(cls: type[enum.Enum], used_at: Location | None, names: Names) -> It
     for name, member in cls.__members__.items():
         if name != member.name and (at := _repeated_value(cls.__name__, name, names, used_at)) is not None:
             problem = f"{cls.__name__}.{name} has the value of {member.name}, so they are one member"
-            yield at, f"{problem}; for an alias, write {name} = {member.name}"
+            yield at, f"{problem}. For an alias, write {name} = {member.name}"
 
 
 def _repeated_value(cls: str, member: str, names: Names, default: Location | None) -> Location | None:

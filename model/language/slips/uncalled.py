@@ -8,9 +8,9 @@ import ast
 import inspect
 from collections.abc import Collection
 
-from model.language.python.errors import Location
+from model.language.python.errors import Location, quoted
 from model.language.slips.dead_code import Findings
-from model.language.slips.names import File, quoted
+from model.language.slips.names import File
 
 
 def findings(node: ast.AST, file: File, _: Collection[Location]) -> Findings:
@@ -27,7 +27,7 @@ def findings(node: ast.AST, file: File, _: Collection[Location]) -> Findings:
 
 
 def _not_called(helper: ast.expr) -> tuple[ast.expr, str]:
-    return helper, f"{quoted(helper)} is a function, and is not called here"
+    return helper, f"{quoted(helper)} is a function, and is not called here. Add parentheses and its arguments"
 
 
 def _helpers(node: ast.expr, file: File) -> list[ast.expr]:

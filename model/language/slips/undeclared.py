@@ -38,8 +38,8 @@ def findings(audit: Audit, machine: Machine) -> Iterator[tuple[Location, str]]:
     for function in found:
         yield (
             definition(function),
-            f"{function.co_name} is never used, so it is not part of the spec; call it, or add a decorator such as "
-            "@m.action or @m.always",
+            f"{function.co_name} is never used, so it is not part of the spec. Add a decorator such as @m.action or "
+            "@m.always, or call the function",
         )
 
 

@@ -87,7 +87,7 @@ def findings(recording: Recording, kept: set[int]) -> Iterator[tuple[Location, s
     for alias, is_taken_for_copy in recording.written_aliases:
         if is_taken_for_copy or id(alias.variable) in confused:
             problem = f"{alias.name} is not a copy of {alias.variable.label}, so a write to one changes both"
-            yield alias.at, f"{problem}; for a working copy, use local()"
+            yield alias.at, f"{problem}. For a working copy, use local()"
 
 
 # ---- how a function gives and uses a name

@@ -167,7 +167,7 @@ def parameters_among(function: FunctionType, known: list[str], owner: str) -> tu
         if name in known:
             wanted.append(name)
         elif parameter.default is parameter.empty:
-            raise SpecError(f"{owner} has no parameter {name}; it has {', '.join(known) or 'none'}", where())
+            raise SpecError(f"{owner} has no parameter {name}. It has {', '.join(known) or 'none'}", where())
     return tuple(wanted)
 
 
@@ -263,7 +263,10 @@ def _dispatch(helper: FunctionType, arguments: tuple[Any, ...], keywords: dict[s
     target = current.amendments.helpers[helper]
     if current.depth > _MAX_DEPTH:
         name = helper.__name__
-        raise SpecError(f"the replacement of {name} calls itself; take a parameter {OLD}, and call {OLD}(...)", where())
+        raise SpecError(
+            f"the replacement of {name} calls itself. To use the original, take a parameter {OLD}, and call {OLD}(...)",
+            where(),
+        )
     current.arguments += [*arguments, *keywords.values()]
     current.depth += 1
     try:
@@ -315,8 +318,8 @@ def _run_as_declared(replacement: Replacement, call: inspect.BoundArguments) -> 
 
 def _changed_name(replacement: Replacement, name: str) -> SpecError:
     return SpecError(
-        f"the replacement of {replacement.helper.__name__} reads {name}, which has changed since replace_helper; "
-        f"set it before, or give the replacement a parameter {name}={name}",
+        f"the replacement of {replacement.helper.__name__} reads {name}, which has changed since replace_helper. Set "
+        f"it before, or give the replacement a parameter {name}={name}",
         definition(replacement.function.__code__),
     )
 
@@ -330,7 +333,7 @@ def is_forwarding(function: object) -> bool:
 class _Old:
     """The helper as it was before a replacement."""
 
-    _hint = f"; it is the former helper, so call it: {OLD}(...)"
+    _hint = f". It is the former helper, so call it, as in {OLD}(...)"
 
     def __init__(self, function: Callable[..., object]) -> None:
         self._function = function

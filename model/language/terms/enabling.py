@@ -53,7 +53,11 @@ def enabled(action: Action, arguments: Sequence[object]) -> Expr:
     given = [a for a in arguments if isinstance(a, Symbol)]
     expected = action.parameters if arguments else ()
     if len(given) != len(arguments) or [a.type for a in given] != [p.type for p in expected]:
-        raise SpecError(f"enabled({action.name}): expected ({', '.join(map(repr, action.parameters))})", where())
+        raise SpecError(
+            f"enabled({action.name}, ...) takes either no arguments or one for each parameter of "
+            f"{action.name}({', '.join(map(repr, action.parameters))})",
+            where(),
+        )
     return _enabled(action, expected, given)
 
 

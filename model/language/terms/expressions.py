@@ -237,7 +237,8 @@ def ite(condition: Operand, then: Operand, otherwise: Operand) -> Expr:
     if_false = lift(otherwise)
     if if_true.type != if_false.type:
         raise SpecError(
-            f"ite's branches differ in type: {if_true!r} is {if_true.type}, {if_false!r} is {if_false.type}", where()
+            f"the two branches differ in type: {if_true!r} is {if_true.type}, but {if_false!r} is {if_false.type}",
+            where(),
         )
     return Ite(test, if_true, if_false)
 

@@ -93,13 +93,15 @@ def each(action: Callable[..., Any] | Action, *parameters: str) -> Each:
     """
     found = _declared("each()", action)
     if not found.parameters:
-        raise SpecError(f"each({found.name}): {found.name} has no parameters; leave each() out", where())
+        raise SpecError(
+            f"{found.name} has no parameters, so each({found.name}) has no meaning. Leave each() out", where()
+        )
     by_name = {p.name: p for p in found.parameters}
     for name in parameters:
         if name not in by_name or parameters.count(name) > 1:
             raise SpecError(
                 f"each({found.name}, ...) takes names of parameters of {found.name}, each once "
-                f"({', '.join(map(repr, by_name))}), found {name!r}",
+                f"({', '.join(map(repr, by_name))}), but got {name!r}",
                 where(),
             )
     kept = [p for p in found.parameters if not parameters or p.name in parameters]
@@ -121,7 +123,8 @@ def _paired(use: str, first: Each, other: Each) -> tuple[Symbol, ...]:
     paired = tuple(by_name[name] for name in names) if by_name.keys() == set(names) else other.parameters
     if [p.type for p in paired] != [p.type for p in first.parameters]:
         raise SpecError(
-            f"{use}: {first.action.name} and {other.action.name} need each() over the same sorts, or no each()", where()
+            f"in {use}, {first.action.name} and {other.action.name} need each() over the same sorts, or no each()",
+            where(),
         )
     return paired
 
@@ -136,7 +139,7 @@ def declared_action(function: object) -> Action | None:
 
 def _declared(use: str, function: object) -> Action:
     if (found := declared_action(function)) is None:
-        raise SpecError(f"{use} takes an action, declared by @m.action before, found {function!r}", where())
+        raise SpecError(f"{use} takes an action that @m.action has declared above it, but got {function!r}", where())
     return found
 
 
@@ -145,14 +148,19 @@ def check_fairness(given: object, actions: Sequence[Action] | Machine, use: str,
     example = f"@m.{use}(fairness=[weak(finish)])"
     if given is None or callable(given):
         raise SpecError(
-            f"@m.{use} needs a fairness assumption, as in {example}; with fairness=[] a run may stop anywhere",
+            f"@m.{use} needs a fairness assumption, which names the actions that must happen in the end if they can, "
+            f"as in {example}. With fairness=[], a run may stop anywhere",
             at,
         )
     if not isinstance(given, (list, tuple)):
-        raise SpecError(f"@m.{use}: fairness must be a list, as in {example}, not {given!r}", at)
+        raise SpecError(f"the fairness of @m.{use} must be a list, as in {example}, not {given!r}", at)
     for one in given:
         if not isinstance(one, Fairness):
-            raise SpecError(f"@m.{use}: fairness must come from weak(), strong() or m.progress(), not {one!r}", at)
+            raise SpecError(
+                f"each item in the fairness of @m.{use} must come from weak(), strong() or m.progress(), as in "
+                f"{example}, but one is {getattr(one, '__name__', repr(one))}",
+                at,
+            )
         if not all(map(actions.__contains__ if isinstance(actions, Sequence) else actions._has_action, one.actions)):
-            raise SpecError(f"@m.{use}: {one} belongs to another machine", one.at)
+            raise SpecError(f"in @m.{use}, {one} belongs to another machine", one.at)
     return tuple(given)

@@ -27,12 +27,12 @@ from model.language.terms.expressions import Expr, Symbol
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.types import INT, EnumType
 
-USE_EQUALITY: Final = "'is' compares Python objects, not values of the state; use == or !="
-USE_IS_NONE: Final = "'is' compares Python objects, not values of the state; use .is_none()"
-_NO_CLASS_PATTERN: Final = "a class pattern inspects a symbol, not its value; use values, None or an if statement"
+USE_EQUALITY: Final = "'is' compares Python objects, not values of the state. Use == or !="
+USE_IS_NONE: Final = "'is' compares Python objects, not values of the state. Use .is_none()"
+_NO_CLASS_PATTERN: Final = "a class pattern cannot match a value of the state. Use values, None or an if statement"
 _NONE_OR_ABSENT: Final = (
     "this 'is None' asks whether an optional argument or variable exists, and not whether the element is none in "
-    "this state; for that, use .is_none()"
+    "this state. For that, use .is_none()"
 )
 
 _IDENTITY_FUNCTIONS: Final = {"is_": operator.is_, "is_not": operator.is_not}

@@ -31,7 +31,7 @@ class ComputedElement[S](NoPythonValue, ABC):
 
     _name: str
     _sort: type[Sort]
-    _hint = "; compare it with an element first, as in after(holder == a)"
+    _hint = ". Compare it with an element first, as in after(holder == a)"
     _may_be_none = True
     _compares_with_symbols = True
 
@@ -87,10 +87,10 @@ def element_of(name: str, sort: type[Sort], given: object) -> Symbol:
         return given
     found = f"{given!r}, which is {given.type}" if isinstance(given, Expr) else repr(given)
     if isinstance(given, ComputedElement) and given._sort is sort:
-        found += f"; name it first: e = choose({sort.__name__}), then require({given!r} == e)"
+        found += f". Name it first, with e = choose({sort.__name__}) and require({given!r} == e)"
     if type(given) in (int, str):
-        found += f"; {how_to_name(sort, given)}"
-    raise SpecError(f"{name} takes an element of {sort.__name__}, found {found}", where())
+        found += f". {how_to_name(sort, given)}"
+    raise SpecError(f"{name} takes an element of {sort.__name__}, but got {found}", where())
 
 
 class Selection:

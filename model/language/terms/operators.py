@@ -24,7 +24,16 @@ from model.language.python.origins import STAGE, Site, note_built
 from model.language.terms.open_values import Open
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.sizes import within
-from model.language.terms.types import BOOL, INT, NO_FLOATS, WIDER_ENUMS, EnumType, SortType, Type
+from model.language.terms.types import (
+    BOOL,
+    INSTEAD_OF_FLOATS,
+    INSTEAD_OF_STRINGS,
+    INT,
+    WIDER_ENUMS,
+    EnumType,
+    SortType,
+    Type,
+)
 
 if TYPE_CHECKING:
     from model.language.terms.enabling import Enabled
@@ -208,14 +217,18 @@ def lift(value: object) -> Expr:
         return value.expression()
     if isinstance(value, (bool, int, enum.Enum)):
         return Const(value)
-    hint = f"; {NO_FLOATS}" if isinstance(value, float) else getattr(type(value), "_hint", "")
-    raise SpecError(f"expected an expression, an int, a bool or an enum member, found {value!r}{hint}", where())
+    if isinstance(value, float):
+        raise SpecError(f"{value!r} is a float, but a spec has only integers. {INSTEAD_OF_FLOATS}", where())
+    if isinstance(value, str):
+        raise SpecError(f"{value!r} is a string, but a spec has no strings. {INSTEAD_OF_STRINGS}", where())
+    hint = getattr(type(value), "_hint", "")
+    raise SpecError(f"this needs a number, a boolean or an enum member, but got {value!r}{hint}", where())
 
 
 def _expect(value: object, type_: Type, use: str) -> Expr:
     expr = lift(value)
     if expr.type is not type_ and expr.type != type_:
-        raise SpecError(f"{use} takes {type_}, found {expr!r}, which is {expr.type}", where())
+        raise SpecError(f"{use} takes {type_}, but got {expr!r}, which is {expr.type}", where())
     return expr
 
 
@@ -238,7 +251,7 @@ def divide(op: str, left: object, right: object) -> Expr:
     """Floor division or remainder by a positive constant."""
     # ``within`` tests ``1 <= right`` in a way that a proof for any size or value can follow.
     if not isinstance(right, int) or isinstance(right, bool) or not within([right], 1, right):
-        raise SpecError(f"'{op}' divides by a positive constant, found {right!r}", where())
+        raise SpecError(f"'{op}' divides by a positive constant, but got {right!r}", where())
     return Op(op, INT, integer(left, f"'{op}'"), lift(right))
 
 
@@ -247,11 +260,15 @@ def compare(op: str, left: object, right: object) -> Expr:
     first, second = lift(left), lift(right)
     if first.type != second.type:
         raise SpecError(
-            f"'{op}' compares {first!r}, which is {first.type}, with {second!r}, which is {second.type}", where()
+            f"'{op}' compares {first!r}, which is {first.type}, with {second!r}, which is {second.type}. Both sides "
+            "must have the same type",
+            where(),
         )
     if op not in ("==", "!=") and first.type != INT and not isinstance(first.type, SortType):
         raise SpecError(
-            f"'{op}' orders integers or elements of an ordered sort, found {first!r}, which is {first.type}", where()
+            f"'{op}' orders integers or elements of an ordered sort, but got {first!r}, which is {first.type}. Use "
+            "==, != or 'in'",
+            where(),
         )
     return Op(op, BOOL, first, second)
 

@@ -87,8 +87,8 @@ def check_property(machine: Machine, claim: Property) -> None:
     defined = definedness_of_property(claim)
     if defined is not None and claim.kind is PropertyKind.INITIALLY:
         raise SpecError(
-            f"{claim.name}: an initial constraint cannot use an index that may be none; "
-            "write all_(implies(holder == a, x[a]) for a in App)",
+            f"the initial constraint {claim.name} cannot use an index that may be None. Go through the elements, as "
+            "in all(x[a] for a in App if holder == a)",
             claim.at,
         )
     kind = PropertyKind.STEP if claim.kind is PropertyKind.STEP else PropertyKind.ALWAYS

@@ -16,7 +16,7 @@ from model.language.python.errors import Location, SpecError, is_diagnostic, lin
 from model.language.python.origins import ORIGINS
 from model.language.python.python_state import Snapshot, Watched, usage_of_loop
 
-_HINT = "for a value per element use m.constant(name, Sort, [...])"
+_HINT = 'm.constant("weight", Job, [4, 1])'
 _ABSENT = object()
 _TRUSTED = ("logging", "pdb", "bdb")
 """Loggers and debuggers, which build no part of a spec from a text."""
@@ -31,8 +31,8 @@ def refuse_text(what: str) -> None:
         frame = frame.f_back
     if not _is_trusted(frame) and not is_diagnostic(line_of(frame)):
         raise SpecError(
-            f"{what} is symbolic while the spec is read, so its name or text is the same for every element and in "
-            f"every state; compare values with ==, and {_HINT}",
+            f"{what} stands for any value while the spec is read, so its name or text is the same for every element "
+            f"and in every state. Compare values with ==. For a value per element, declare a constant, as in {_HINT}",
             line_of(frame),
         )
 
@@ -68,8 +68,12 @@ class LoopState:
                 raise self._error(watched.name)
 
     def _error(self, name: str) -> SpecError:
-        once = f"a loop or generator over {self._sort} runs once, for a symbol"
-        return SpecError(f"{name} would give every element the same value: {once}; {_HINT}", self._at)
+        once = f"gangproof runs a loop or generator over {self._sort} only once, for all elements together"
+        return SpecError(
+            f"{name} would give every element the same value, because {once}. For a value per element, declare a "
+            f"constant, as in {_HINT}",
+            self._at,
+        )
 
 
 class ActionState:
@@ -89,8 +93,9 @@ class ActionState:
         for watched in self._snapshot.watched:
             if watched.has_changed() and not _is_harmless(watched):
                 raise SpecError(
-                    f"action {self._action} changes {watched.name}, a Python value that is not part of the state: "
-                    "the body runs once, while the spec is read; declare it with m.scalar, m.variable or m.set",
+                    f"action {self._action} changes {watched.name}, a Python value that is not part of the state, so "
+                    f"gangproof cannot track it from step to step. Declare {watched.name} with m.scalar, m.variable, "
+                    "m.set or m.queue",
                     self._at,
                 )
 

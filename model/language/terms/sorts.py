@@ -35,19 +35,19 @@ class SortMeta(type):
         return _one_symbol(cls)  # type: ignore[type-var]  # with a bound on S, mypy would refuse sorted(Job)
 
     def __reversed__[S](cls: type[S]) -> Iterator[S]:
-        message = f"{cls.__name__} has no elements while the spec is read; write reversed(in_order({cls.__name__}))"
+        message = f"{cls.__name__} has no elements while the spec is read. Write reversed(in_order({cls.__name__}))"
         raise SpecError(message, line_of(sys._getframe(1)))
 
     def __len__(cls) -> int:
-        message = f"len({cls.__name__}) is not known while the spec is read; use the spec's own parameter"
+        message = f"len({cls.__name__}) works only in an action or a property. Here, use the spec's own parameter"
         raise SpecError(message, line_of(sys._getframe(1)))
 
     def __contains__(cls, item: object) -> bool:
-        message = f"'in {cls.__name__}' has no meaning in a spec; {_MEANT.format(cls.__name__)}"
+        message = f"'in {cls.__name__}' has no meaning here, because {_MEANT.format(cls.__name__)}"
         raise SpecError(message, line_of(sys._getframe(1)))
 
     def __getitem__(cls, item: object) -> NoReturn:
-        message = f"{cls.__name__}[...] has no meaning in a spec: {how_to_name(cls, item)}"
+        message = f"{cls.__name__}[...] has no meaning in a spec. {how_to_name(cls, item)}"
         raise SpecError(message, line_of(sys._getframe(1)))
 
     def __bool__(cls) -> bool:
@@ -60,11 +60,14 @@ def how_to_name(sort: type, given: object) -> str:
     name = given if is_name else f"the_{sort.__name__.lower()}"
     which = "" if is_name else f", {given if type(given) in (int, str) else 0!r}"
     declaration = f'{name} = m.named_element("{name}", {sort.__name__}{which})'
-    return f"elements are not numbered; take one as a parameter, or declare {declaration} and use that"
+    return (
+        f"Elements are not numbered. Use a parameter or a loop variable, as in 'for x in {sort.__name__}'. To single "
+        f"out one element, declare {declaration}"
+    )
 
 
 def _no_elements(cls: type, frame: FrameType) -> SpecError:
-    message = f"{cls.__name__} has no elements while the spec is read; {_MEANT.format(cls.__name__)}"
+    message = f"{cls.__name__} has no elements here, because {_MEANT.format(cls.__name__)}"
     return SpecError(message, line_of(frame))
 
 
@@ -75,7 +78,7 @@ class Sort(Symbol, metaclass=SortMeta):
 
     def __init__(self, name: str) -> None:
         if type(name) is not str:
-            message = f"{type(self).__name__}({name!r}): {how_to_name(type(self), name)}"
+            message = f"{type(self).__name__}({name!r}) makes no element. {how_to_name(type(self), name)}"
             raise SpecError(message, line_of(sys._getframe(1)))
         super().__init__(name, type(self))
 
@@ -85,8 +88,8 @@ class Sort(Symbol, metaclass=SortMeta):
             if OPEN.recording is not None and not hasattr(Symbol, name):
                 sort, element = type(self).__name__, self._name
                 raise SpecError(
-                    f"{element}.{name} cannot be set: an element has no fields; "
-                    f'declare m.variable("{name}", {sort}, ...) and write {name}[{element}] = ...',
+                    f"{element}.{name} cannot be set, because an element has no fields. Declare {name} = "
+                    f'm.variable("{name}", {sort}, ...) and write {name}[{element}] = ...',
                     line_of(sys._getframe(1)),
                 )
             super().__setattr__(name, value)
@@ -97,7 +100,7 @@ def _one_symbol[S: Sort](cls: type[S]) -> Iterator[S]:
     kind = frame.f_code.co_name
     symbol = cls(_loop_name(frame) or cls.__name__.lower())
     if bytecode.in_comprehension(frame):
-        message = f"a list, set or dict over {cls.__name__} would have one element; {_MEANT.format(cls.__name__)}"
+        message = f"a list, set or dict over {cls.__name__} cannot be made here, because {_MEANT.format(cls.__name__)}"
         raise SpecError(message, line_of(frame))
     if kind == "<genexpr>":
         if not OPEN.quantifiers or OPEN.quantifiers[-1].frame is not frame:
@@ -128,8 +131,8 @@ def _for_statement[S: Sort](symbol: S, frame: FrameType) -> Iterator[S]:
     at = line_of(frame)
     if recording is None or recording.kind is not Kind.ACTION or OPEN.quantifiers:
         raise SpecError(
-            f"a for statement over {type(symbol).__name__} writes for all elements and belongs in an action; "
-            "to compute a value use sum_, count_, all_, any_, min_ or max_",
+            f"a for statement over {type(symbol).__name__} writes for all elements and belongs in an action. To "
+            "compute a value use sum_, count_, all_, any_, min_ or max_",
             at,
         )
     names, state = Names(frame, record.__code__), LoopState(frame, type(symbol).__name__)
@@ -145,8 +148,8 @@ def _for_statement[S: Sort](symbol: S, frame: FrameType) -> Iterator[S]:
     name = names.changed(new_ones=False, spent=recording.spent_names())
     if name is not None:
         raise SpecError(
-            f"{name} is changed inside a for statement over {type(symbol).__name__}: its body runs once, for "
-            f"a symbol, so {name} would not accumulate over the elements; use sum_, count_, min_ or max_",
+            f"{name} is changed inside a for statement over {type(symbol).__name__}: its body runs once, for a "
+            f"symbol, so {name} would not accumulate over the elements. Use sum_, count_, min_ or max_",
             at,
         )
     state.check()

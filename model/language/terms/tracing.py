@@ -19,7 +19,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from model.language.python.bytecode import line_at
 from model.language.python.discarded import check_statements
-from model.language.python.errors import ERRORS, Location, SpecError, explained, raised_at, where
+from model.language.python.errors import ERRORS, Location, SpecError, raised_at, where
+from model.language.python.explaining import explained
 from model.language.python.origins import ORIGINS, STAGE, Origins, Site, current_site
 from model.language.python.redirection import TRANSLATOR, as_read
 from model.language.terms.amendments import is_rerun, reader, redirected_helpers
@@ -34,9 +35,9 @@ if TYPE_CHECKING:
 
 
 _ENDLESS_RECURSION = (
-    "a helper calls itself without end. It runs on symbols, so ite() cannot stop the recursion. For a tree, pass "
-    "its depth as a Python int, as in `def total(q, levels=depth)`; return early `if levels == 0`, and else call "
-    "total(child, levels - 1)"
+    "a helper calls itself without end, because a test of the state cannot stop a recursion. Give it a limit that is "
+    "a Python int, as in `def total(q, levels=depth)`. Return early `if levels == 0`, and else call total(child, "
+    "levels - 1)"
 )
 
 
@@ -235,8 +236,8 @@ class Recording:
         if written is not None and STAGE.get() not in self.stages[:-1]:
             how = "" if variable.sorts else f" (old = {variable.name}.now)"
             message = (
-                f"{variable.name} is read after it was written at line {written.line}; reads see the state before "
-                f"the step, so read it first{how}, or write it with +=; to read the new value, call then() before"
+                f"{variable.name} is read after it was written at line {written.line}. Reads see the state before the "
+                f"step, so read it first{how}, or write it with +=. To read the new value, call then() before"
             )
             self.late_reads[id(read)] = (read, SpecError(message, where()))
 
@@ -246,8 +247,8 @@ class Recording:
         writes = (u.origin for u in self.updates[self._first_update :] if u.variable is variable and u.origin)
         if read.origin is not None and any(write.number > read.origin.number for write in writes):
             self.doubts[where()] = (
-                f"the right side of this += also writes {variable.name}, and in Python that write could be lost; "
-                "compute the right side first"
+                f"the right side of this += also writes {variable.name}, and in Python that write could be lost. "
+                "Compute the right side first"
             )
 
     def write(self, variable: VariableBase, indices: tuple[Expr, ...], adds: bool, value: Expr) -> None:
@@ -302,7 +303,7 @@ class Recording:
         if late and self.stage.symbols:
             raise SpecError(
                 f"{self.name}: guards and choices, including those of channels and timers, come before or after an "
-                "in_order loop; inside it, use when()",
+                "in_order loop. Inside it, use when()",
                 late[0],
             )
         self.guards[guards:] = [replace(each, stage=self.stage) for each in self.guards[guards:]]
@@ -315,7 +316,7 @@ class Recording:
         if self.left_early is not None:
             raise SpecError(f"{self.name}: a for statement over a sort was left early (break, return)", self.left_early)
         for _, at in self.unentered.values():
-            raise SpecError(f"{self.name}: when() without 'with' does nothing; write 'with when(...):'", at)
+            raise SpecError(f"{self.name}: when() without 'with' does nothing. Write 'with when(...):'", at)
         for _, error in (*self.unwritten.values(), *self.late_reads.values()):
             raise error
 
@@ -437,7 +438,9 @@ def closed(use: str, *, is_excuse: bool = False) -> None:
     if not is_excuse:
         outside_by_size(use)
     if OPEN.recording is not None:
-        raise SpecError(f"{use} is declared inside {OPEN.recording.name}; declare it before", where())
+        raise SpecError(
+            f"{use} is declared inside {OPEN.recording.name}. Declare it before, in the spec's function", where()
+        )
 
 
 def recording(use: str, *kinds: Kind) -> Recording:

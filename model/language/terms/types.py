@@ -69,12 +69,13 @@ class SortType:
 type Type = BoolType | IntType | EnumType | SortType
 BOOL: Final = BoolType()
 INT: Final = IntType()
-NO_FLOATS: Final = (
-    "a spec has only integers, so count in a smaller unit, such as tenths in range(11); write x * 3 // 4 for "
-    "0.75 * x, and share(a, b) to compare ratios exactly"
+INSTEAD_OF_FLOATS: Final = (
+    "Write x * 3 // 4 for 0.75 * x, or count in a smaller unit, such as tenths in "
+    "range(11). To compare ratios exactly, use a / b"
 )
 
 
+INSTEAD_OF_STRINGS: Final = 'Declare an enum, as in Phase = enum.Enum("Phase", "WAITING RUNNING"), and use its members'
 WIDER_ENUMS: ContextVar[Mapping[Any, type[enum.Enum]]] = ContextVar(
     "the enums that have gained members in the variation that is being changed", default=MappingProxyType({})
 )
@@ -108,20 +109,38 @@ def check_value_domain(domain: Any, use: str) -> Domain:
     """``domain`` if a variable or a choice may range over it, else SpecError that names ``use``."""
     if isinstance(domain, range):
         if domain.step != 1 or domain.stop <= domain.start:
-            raise SpecError(f"{use}: a range must have step 1 and at least one value, not {domain!r}", where())
+            raise SpecError(f"the range of {use} must have step 1 and at least one value, not {domain!r}", where())
         if domain.start < -LARGEST or domain.stop > LARGEST + 1:
-            raise SpecError(f"{use}: a range must be within -2**40..2**40, not {domain!r}", where())
+            raise SpecError(
+                f"the range of {use} must be within -2**40..2**40, not {domain!r}. Count in a larger unit", where()
+            )
         return domain
     if domain is bool:
         return bool
     if isinstance(domain, type) and issubclass(domain, enum.Enum):
         if issubclass(domain, enum.Flag):
-            raise SpecError(f"{use}: {domain.__name__} is a Flag, whose members combine; use one bool each", where())
+            raise SpecError(
+                f"{use} cannot hold {domain.__name__}, which is a Flag whose members combine. Use one bool for each "
+                "member",
+                where(),
+            )
         if not list(domain):
-            raise SpecError(f"{use}: the enum {domain.__name__} has no members", where())
+            raise SpecError(f"{use} cannot hold the enum {domain.__name__}, which has no members", where())
         return widened(domain)
-    hint = f"; {NO_FLOATS}" if domain is float else ""
-    raise SpecError(f"{use}: a domain must be bool, an enum class or range(...), not {domain!r}{hint}", where())
+    hint = ""
+    if domain is int:
+        hint = ". gangproof visits every state, so a number needs limits, as in range(4) for 0 to 3"
+    elif domain is float:
+        hint = f". A spec has only integers. {INSTEAD_OF_FLOATS}"
+    elif domain is str or (isinstance(domain, list | tuple | set) and any(isinstance(each, str) for each in domain)):
+        hint = f". A spec has no strings. {INSTEAD_OF_STRINGS}"
+    elif isinstance(domain, type) and issubclass(domain, Sort):
+        hint = ". For a variable that holds an element, use m.element"
+    raise SpecError(
+        f"the values of {use} must be given as bool, an enum class or range(...), not "
+        f"{getattr(domain, '__name__', repr(domain))}{hint}",
+        where(),
+    )
 
 
 def describe_domain(domain: Domain) -> str:

@@ -74,7 +74,7 @@ class Addition(Expr):
 
     def _misuse(self) -> SpecError:
         return SpecError(
-            f"+= and -= add to a cell; for a Python name that holds {self.read!r} write name = name + ...", where()
+            f"+= and -= add to a variable. For a Python name that holds {self.read!r}, write name = name + ...", where()
         )
 
     def operand(self) -> Expr:
@@ -110,12 +110,15 @@ class _NoValue(Symbolic):
     """Base of indexed objects. Using one without an index is an error while a body is open."""
 
     name: str
-    _hint = " without its index"
+    _hint = ". Give it its index"
 
     if not TYPE_CHECKING:  # to a type checker such a use stays the mistake that it is
 
         def _misused(self, how: str) -> NoReturn:
-            raise SpecError(f"{self.name} is {how} without its index; write {self.name}[...]", where())
+            raise SpecError(
+                f"{self.name} is {how} without its index. It has a value for each element, so write {self.name}[...]",
+                where(),
+            )
 
         def __eq__(self, other):
             return NotImplemented if OPEN.recording is None else self._misused("compared")
@@ -137,7 +140,11 @@ class _NoValue(Symbolic):
             return True if OPEN.recording is None else self._misused("used as a truth value")
 
         def __iter__(self):
-            raise SpecError(f"{self.name} is indexed by elements ({self.name}[a]), it cannot be iterated", where())
+            raise SpecError(
+                f"a loop cannot go through {self.name}. Loop over the elements that index it, as in "
+                f"sum({self.name}[j] for j in Job)",
+                where(),
+            )
 
 
 def _frozen(initial: Any) -> Any:
@@ -153,8 +160,8 @@ class _Next(Read):
     def operand(self) -> NoReturn:
         name = self.variable.name
         raise SpecError(
-            f"{name}.next is assigned, it cannot be read; {name} is the value before the step, and in a step property "
-            f"after({name}) the value after it",
+            f"{name}.next is only for writing. To read the value, write {name}. In a step property, after({name}) is "
+            "the value after the step",
             where(),
         )
 
@@ -213,7 +220,7 @@ class VariableBase(Symbolic):
         def __setattr__(self, name: str, value: object) -> None:
             if OPEN.recording is not None and not (name == "next" and not self.sorts):
                 how = f"{self.name}[...] = ..." if self.sorts else f"{self.name}.next = ..."
-                raise SpecError(f"{self.name}.{name} cannot be set; a write is {how}", where())
+                raise SpecError(f"{self.name}.{name} cannot be set. To change the variable, write {how}", where())
             super().__setattr__(name, value)
 
     def _indices(self, index: object) -> tuple[Expr, ...]:
@@ -234,15 +241,16 @@ class VariableBase(Symbolic):
             current.unwritten.pop(id(value), None)
             same = value.read.variable is self and all(x is y for x, y in zip(value.read.indices, indices, strict=True))
             if not same:
-                raise SpecError(f"{self.name}: += must add to the cell it writes", where())
+                raise SpecError(f"+= must add to the value of {self.name} that it writes", where())
             if domain_type(self.domain) != INT:
-                raise SpecError(f"{self.name}: += needs an integer variable", where())
+                raise SpecError(f"+= needs an integer variable, and {self.name} is not one", where())
             current.write(self, indices, True, value.amount)
             return
         expr = lift(value)
         if expr.type != domain_type(self.domain):
             raise SpecError(
-                f"{self.name} holds {domain_type(self.domain)}, found {expr!r}, which is {expr.type}", where()
+                f"{self.name} holds {domain_type(self.domain)}, but this line assigns {expr!r}, which is {expr.type}",
+                where(),
             )
         current.write(self, indices, False, expr)
 
@@ -287,10 +295,10 @@ class Scalar(VariableBase, Expr):
         return self._read(())
 
     def __iadd__(self, _: Operand) -> NoReturn:
-        raise SpecError(f"{self.name} is a variable; write {self.name}.next += ...", where())
+        raise SpecError(f"{self.name} is a variable. Write {self.name}.next += ...", where())
 
     def __isub__(self, _: Operand) -> NoReturn:
-        raise SpecError(f"{self.name} is a variable; write {self.name}.next -= ...", where())
+        raise SpecError(f"{self.name} is a variable. Write {self.name}.next -= ...", where())
 
     @property
     def now(self) -> Expr:
@@ -348,7 +356,9 @@ class Table[I](_NoValue):
     if not TYPE_CHECKING:
 
         def __setitem__(self, index, value):
-            raise SpecError(f"{self.name} is a table of constants, it cannot be written", where())
+            raise SpecError(
+                f"{self.name} is a constant, so it cannot be written. To change it, declare it with m.variable", where()
+            )
 
 
 class BooleanTable[I](Table[I]):
@@ -386,13 +396,15 @@ def check_indices(name: str, sorts: tuple[type[Sort], ...], index: object) -> tu
         return given
     wanted = ", ".join(s.__name__ for s in sorts)
     if len(given) != len(sorts):
-        raise SpecError(f"{name} is indexed by [{wanted}], found {len(given)} indices", where())
+        raise SpecError(f"{name} is indexed by [{wanted}], but got {len(given)} indices", where())
     for each, sort in zip(given, sorts, strict=True):
         if not isinstance(each, Symbol) or each.type != SortType(sort):
-            found = f"{each!r}, which is {each.type}," if isinstance(each, Expr) else repr(each)
+            found = f"{each!r}, which is {each.type}" if isinstance(each, Expr) else repr(each)
             if isinstance(each, Expr) and each.type == SortType(sort):
-                found = f"the expression {each!r}"
-            belongs = f"a parameter, choice or bound variable of {sort.__name__} belongs"
-            hint = f"; {how_to_name(sort, each)}" if type(each) in (int, str) else ""
-            raise SpecError(f"{name} is indexed by [{wanted}], found {found} where {belongs}{hint}", where())
+                found = f"the expression {each!r}. Use a parameter, a choice or a loop variable"
+            hint = f". {how_to_name(sort, each)}" if type(each) in (int, str) else ""
+            raise SpecError(
+                f"{name} is indexed by [{wanted}], so it needs an element of {sort.__name__}, but got {found}{hint}",
+                where(),
+            )
     return given

@@ -83,8 +83,8 @@ def passes_at_once(loop: Loop, scope: Repetition) -> Iterator[Any]:
     if not are_independent(scope.item.symbols, updates, reads):
         if reading.was_core:
             refuse(
-                "with a helper in plain Python, the passes of this loop would see each other's writes; declare the "
-                "action anew, and loop over in_order(...), or call the helper before the loop"
+                "this loop calls a helper in plain Python, so its passes would see each other's writes. Call the "
+                "helper before the loop, or declare the whole action again with a loop over in_order(...)"
             )
         scope.give_up()
     flow.restore(replace(loop.before, values=loop.before.values | values))

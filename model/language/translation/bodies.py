@@ -56,5 +56,7 @@ def _fuse(recording: Recording) -> None:
         recording.is_hard_to_list = current().has_sequence or current().has_names or len(recording.stages) > 1
         if recording.machine is None and len(recording.stages) > 1:
             raise SpecError(
-                f"an extension cannot have a sequence; declare {recording.name} anew", recording.stages[1].at
+                "a function that extends an action cannot read what it has written. Declare the whole action "
+                f"{recording.name} again",
+                recording.stages[1].at,
             )

@@ -15,6 +15,8 @@ from types import FunctionType, MethodType
 from typing import Any
 
 from gangproof.runtime.owners import owner_of
+from model.language.python.discarded import without_effect
+from model.language.python.errors import where
 from model.language.python.origins import STAGE
 from model.language.python.redirection import original
 from model.language.terms.amendments import is_forwarding
@@ -72,7 +74,7 @@ def argument(given: Any) -> Any:
         is_key = isinstance(getattr(call.function, "__self__", None), Container) and callable(given)
         return translated(given) if is_key and call.function.__name__ == "sort" else given
     if any(call.function is inspector for inspector in (type, hasattr, id)) and is_symbolic(given):
-        refuse(f"{call.function.__name__}() cannot see a value of the state; use isinstance(), == or m.constant")
+        refuse(f"{call.function.__name__}() cannot see a value of the state. Use isinstance(), == or m.constant")
     return exported(given, call.copies)
 
 
@@ -91,7 +93,7 @@ def spread(given: Any) -> list[Any]:
     """Return the values of ``*given``."""
     listed = List(items_of(given))
     if not all(item.is_fixed for item in listed.stored()):
-        refuse("* cannot spread values whose number depends on the state or on a sort; pass them as one list")
+        refuse("* cannot spread values whose number depends on the state or on a sort. Pass them as one list")
     values: list[Any] = listed.as_python()
     return values
 
@@ -102,7 +104,10 @@ def result(returned: Any) -> Any:
     for copy, contents in reading.calls.pop().copies:
         now = _contents(copy)
         if len(now) != len(contents) or not all(map(operator.is_, now, contents, strict=True)):
-            refuse("this function changes a list, set or dictionary, but cannot be translated; use their methods")
+            refuse(
+                "this function changes a list, set or dictionary, and gangproof cannot follow its code. Use the "
+                "methods of the container"
+            )
     reading.note_effects()
     return value(returned)
 
@@ -169,9 +174,6 @@ def callback(function: Callable[..., Any]) -> Callable[..., Any]:
 def statement(effects: int, computed: Any) -> None:
     """Reject a statement that only computes something. ``effects`` is `Reading.effects` before it."""
     if words.is_block(computed):
-        refuse("when() without 'with' does nothing; write 'with when(...):'")
+        refuse("when() without 'with' does nothing. Write 'with when(...):'")
     if current().effects == effects and is_symbolic(computed):
-        refuse(
-            f"this statement has no effect: {computed!r} is computed and discarded; "
-            "use = for a write, require(...) for a guard, or return in a property"
-        )
+        raise without_effect(computed, where())

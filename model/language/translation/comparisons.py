@@ -146,7 +146,7 @@ def identical(left: Any, right: Any) -> Any:
         if type(one) in (Open, Size, Opaque) and not isinstance(other, enum.Enum):
             one._used("is tested with 'is'", kind=UseKind.TYPE_TEST)
         if isinstance(one, Compound | SetValue) and isinstance(other, NoPythonValue) and one is not other:
-            refuse("'is' cannot tell whether two containers are one; compare their contents with ==")
+            refuse("'is' cannot tell whether two containers are one. Compare their contents with ==")
     return left is right
 
 
@@ -154,11 +154,11 @@ def _is_same_value(left: Any, right: Any) -> Any:
     kinds = [sort_of(value) or type_of(value) for value in (left, right)]
     is_int_enum = any(isinstance(value, enum.IntEnum) for value in (left, right))
     if kinds == [INT, INT] or (INT in kinds and is_int_enum):
-        refuse("'is' does not compare numbers; use == or !=")
+        refuse("'is' does not compare numbers. Use == or !=")
     if INT in kinds and BOOL in kinds:  # as in `(free and fits) is False`
-        refuse("'is' compares a number with a boolean here; test its truth, or use ==")
+        refuse("'is' compares a number with a boolean here. Test its truth, or use ==")
     if any(type(value) is str for value in (left, right)):
-        refuse("a value of the state is never a text; compare it with a member of its enum")
+        refuse("a value of the state is never a string. Compare it with a member of its enum")
     if kinds[0] != kinds[1]:  # a marker, such as Default.UNSET
         return both(is_none(left), is_none(right))
     return equal(left, right)

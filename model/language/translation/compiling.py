@@ -69,8 +69,8 @@ def _from_source(code: CodeType) -> CodeType:
     function = next((node for node in _definitions(code) if _is_source_of(node, code)), None)
     if function is None:
         raise NoSource(
-            f"{code.co_name} cannot be translated, because its source is missing or has changed since Python read it; "
-            "keep the spec in a file or a notebook cell, and load it again after an edit",
+            f"gangproof cannot read {code.co_name}, because its source is missing or has changed since Python read "
+            "it. Keep the spec in a file or a notebook cell, and load it again after an edit",
             definition(code),
         )
     return _compiled(rewritten(_bare(function)), code)

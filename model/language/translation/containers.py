@@ -46,7 +46,7 @@ from model.language.translation.values import (
     with_name,
 )
 
-_STALE = "this container is kept for each element, and has been changed since; keep a copy, as in list(...)"
+_STALE = "this container is stored once for each element, and has been changed since. Store a copy, as in list(...)"
 KEY = operator.itemgetter(0)
 
 
@@ -94,7 +94,7 @@ class Container(Compound):
     def __getattr__(self, name: str) -> NoReturn:
         if name.startswith("_") or not hasattr(self.kind, name):
             raise AttributeError(f"'{self.kind.__name__}' object has no attribute '{name}'")
-        refuse(f"{self.kind.__name__}.{name}() cannot be translated; use a comprehension or a for statement")
+        refuse(f"{self.kind.__name__}.{name}() is not supported in a spec. Use a comprehension or a for statement")
 
     # ---- reading
 
@@ -135,11 +135,11 @@ class Container(Compound):
         return self._equals(adopted(other))
 
     def _equals(self, other: Any) -> Condition:
-        refuse("two dictionaries cannot be compared; compare their values with all(...)")
+        refuse("two dictionaries cannot be compared. Compare their values with all(...)")
 
     def is_subset(self, left: Any, right: Any, *, is_strict: bool) -> Condition:
         """Return ``left <= right``, or ``left < right``."""
-        refuse(f"{self!r} cannot be compared with < or >; use a tuple of a fixed length")
+        refuse(f"{self!r} cannot be compared with < or >. Use a tuple of a fixed length")
 
     def copy(self) -> Self:
         """Return a shallow copy."""
@@ -153,8 +153,8 @@ class Container(Compound):
         stored = self.stored()
         if not all(item.is_fixed for item in stored):
             refuse(
-                f"the contents of this {self.kind.__name__} depend on the state, so a library cannot use it; "
-                "write a comprehension or a for statement"
+                f"the contents of this {self.kind.__name__} depend on the state, so a library cannot use it. Write a "
+                "comprehension or a for statement"
             )
         in_order = stored if isinstance(self, Set) else contents.one_by_one(stored)
         values = [item.value for item in in_order]
@@ -214,12 +214,15 @@ class Container(Compound):
                 if scope.plan is not None:
                     scope.give_up(Form.UNROLLED)
         if self._is_read_only:
-            refuse("a container that is kept for each element cannot be changed; use one dictionary with pairs as keys")
+            refuse(
+                "a container that is stored once for each element cannot be changed. Use one dictionary with pairs "
+                "as keys"
+            )
         if self._is_stale:
             refuse(_STALE)
         for scope in reversed(self._foreign_scopes()):
             if scope.plan is None:
-                refuse("a comprehension or a key must not change a container; use a for statement")
+                refuse("a comprehension or a key must not change a container. Use a for statement")
             if not only_adds:
                 scope.give_up(Form.UNROLLED)
             if id(self) in scope.added:
@@ -302,6 +305,12 @@ class List(Container):
 
     def _position(self, index: Any) -> Any:
         index = definite(index)
+        if (sort := sort_of(index)) is not None:
+            refuse(
+                f"a list or a tuple takes a number as its index, but {index!r} is an element of {sort.__name__}. "
+                f'Declare the values as a constant, as in size = m.constant("size", {sort.__name__}, [1, 2]), '
+                f"and write size[{index!r}]"
+            )
         is_negative = ordered("<", index, 0)
         return index if is_negative is False else choice(is_negative, contents.length(self.stored()) + index, index)
 
@@ -328,7 +337,7 @@ class List(Container):
         if part.step is not None:
             if part.start is None and part.stop is None and equal(part.step, -1) is True:
                 return contents.reversed_items(stored)
-            refuse("a slice of this list cannot have a step; use a comprehension with enumerate()")
+            refuse("a slice of this list cannot have a step. Use a comprehension with enumerate()")
         bounds = [
             (sign, self._position(end)) for sign, end in ((">=", part.start), ("<", part.stop)) if end is not None
         ]
@@ -341,7 +350,7 @@ class List(Container):
     def set_item(self, index: Any, value: Any) -> None:
         """Do ``self[index] = value``."""
         if isinstance(index, slice):
-            refuse("a slice cannot be assigned; build a new list")
+            refuse("a slice cannot be assigned. Build a new list")
         position = self._position(index)
         demand(self._has_position(position))
         condition, old = self._begin_change(), self._items
@@ -456,7 +465,7 @@ def _is_prefix(items: Sequence[Item]) -> bool:
 def sorted_items(items: Sequence[Item], key: Any, *, is_descending: Any) -> list[Item]:
     """Return ``items`` in the order of ``key``, which is None or a translated function."""
     if is_symbolic(is_descending):
-        refuse("reverse= must not depend on the state; negate the key instead")
+        refuse("reverse= must not depend on the state. Negate the key instead")
     found = []
     for item in items:
         with for_item(item):

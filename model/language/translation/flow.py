@@ -214,11 +214,11 @@ def begin_function(shared: tuple[str, ...], nonlocals: Sequence[str], has_statem
         owner = next((function for function in reversed(reading.functions) if name in function.shared), None)
         if owner is None:
             refuse(
-                f"this changes {name}, a Python value that is not part of the state; declare it with m.scalar, "
-                f"m.variable or m.set. A variable of one cell is written as {name}.next = ..."
+                f"this changes {name}, a Python value that is not part of the state. Declare it with m.scalar, "
+                f"m.variable or m.set. To change a variable without an index, write {name}.next = ..."
             )
         if any(scope.plan is None for scope in reading.scopes[owner.scopes :]):
-            refuse(f"a comprehension or a key must not change {name}; use a for statement")
+            refuse(f"a comprehension or a key must not change {name}. Use a for statement")
         reading.effects += 1
     reading.skip_effects()
     if all(code is not caller().f_code for code in reading.recording.functions):

@@ -166,8 +166,8 @@ def _extreme_number(items: list[Item], *, is_greatest: bool) -> Any:
 def _next(values: Any, default: Any = UNSET, /) -> Any:
     if not isinstance(values, Generated):
         refuse(  # an iterator from outside would advance while the spec is read, and not with each step
-            "next() takes a generator expression here, as in next((j for j in Job if waits[j]), None); "
-            "for a value per element, use m.constant"
+            "next() takes a generator expression here, as in next((j for j in Job if waits[j]), None). For a value "
+            "per element, use m.constant"
         )
     items = []
     for item in each_item(values):
@@ -176,7 +176,7 @@ def _next(values: Any, default: Any = UNSET, /) -> Any:
             break
     is_empty = contents.is_empty(items)
     if is_empty is True and default is UNSET:
-        refuse("this generator is always empty; give next() a default")
+        refuse("this generator is always empty. Give next() a default")
     first = contents.first_value(items)
     return defined_if(negation(is_empty), first) if default is UNSET else choice(is_empty, default, first)
 

@@ -104,11 +104,14 @@ def declaration_of(sort: type[Sort]) -> SortDeclaration:
     amending = AMENDING.get()
     machine = current().recording.machine or (amending.machine if amending else None)
     if machine is None or sort not in machine.sorts:
-        refuse(f"the order of {sort.__name__} is not known here; declare the sort, or declare this part anew")
+        refuse(
+            f"the order of {sort.__name__} is not known here. Declare the sort with m.sort, or declare this whole "
+            "action or property again"
+        )
     if not machine.sorts[sort].ordered:
         raise OrderMatters(
-            f"the result may depend on the order of the elements of {sort.__name__}; declare it with "
-            f"m.sort({sort.__name__}, ..., ordered=True), or use sum, all, any, min or max, which need no order",
+            f"the result may depend on the order of the elements of {sort.__name__}, for example if two of them tie, "
+            f"and {sort.__name__} has no order. Declare it with m.sort({sort.__name__}, ..., ordered=True)",
             where(),
         )
     return machine.sorts[sort]
@@ -150,7 +153,7 @@ def comes_before(first: Item, second: Item) -> Condition:
     is_before: Condition = False
     for one, other in zip(first.ranks, second.ranks, strict=False):
         if one.value is ARBITRARY:
-            raise OrderMatters("the result may depend on the order of a set, which has none; use sorted()", where())
+            raise OrderMatters("the result may depend on the order of a set, which has none. Use sorted()", where())
         if isinstance(one.value, Sort):
             declaration_of(type(one.value))
         is_less = ordered("<", *((other.value, one.value) if one.is_descending else (one.value, other.value)))

@@ -27,7 +27,7 @@ class Generated(NoPythonValue):
     tuple with one result, or the `Generated` of the next ``for``.
     """
 
-    _hint = "; use a generator in sum, all, any, min, max, next, sorted, list or a for statement"
+    _hint = ". Use a generator in sum, all, any, min, max, next, sorted, list or a for statement"
 
     def __init__(
         self, source: Any, name: str | None, step: Callable[[Any], Any], follows: tuple[Any, ...] = ()
@@ -54,14 +54,16 @@ class Generated(NoPythonValue):
         return found
 
     def __bool__(self) -> bool:
-        refuse("a generator is always true; write all(...) or any(...) around it")
+        refuse("a generator is always true. Write all(...) or any(...) around it")
 
     def begin(self) -> Iterator[Item]:
         """Return the items of its source."""
         if self._is_used or any(scope not in self._scopes for scope in current().scopes):
-            refuse("this generator is used more than once, so it would be empty or incomplete; make it a list")
+            refuse("this generator is used more than once, so it would be empty or incomplete. Make it a list")
         if self._made_from is not None and self._made_from != self._version():
-            refuse("what this iterator reads has changed since it was made; make it a list, or make it here")
+            refuse(
+                "the values that this iterator reads have changed since it was made. Make it a list, or make it here"
+            )
         self._is_used = True
         return each_item(self.source, self.name)
 
@@ -166,10 +168,13 @@ def each_item(source: Any, name: str | None = None) -> Iterator[Item]:
         symbol = source._variable.sorts[-1](name or "queued")
         return iter([Item(symbol, (Rank(source.position(symbol)),), source.contains(symbol), (symbol,))])
     if isinstance(source, Iterator) and (current().scopes or current().recording.conditions):
-        refuse("an iterator of Python's cannot advance in only some states, or once for each element; make it a list")
+        refuse(
+            "this iterator would advance in only some states, or once for each element, which gangproof cannot "
+            "follow. Make it a list"
+        )
     values = []
     for value in source:
         values.append(value)
         if len(values) > MAX_VALUES:
-            refuse(f"this ranges over more than {MAX_VALUES:,} Python values")
+            refuse(f"this ranges over more than {MAX_VALUES:,} Python values. Use fewer values, or a sort")
     return iter(numbered(values))

@@ -54,7 +54,7 @@ def _note_source(loop: Loop, source: Any) -> None:
     for part in followed:  # which grows
         if isinstance(part, Generated):
             if part is not source and part.step is not unchanged:
-                refuse("this loop would run the inner generator too early; make that a list")
+                refuse("this loop would run the inner generator too early. Make that a list")
             followed += part.follows
         elif isinstance(part, View):
             followed.append(part.owner)
@@ -85,7 +85,7 @@ def _unrolled(loop: Loop, items: list[Item], plan: Plan | None = None) -> Iterat
             return
         current().passes += 1
         if current().passes > _MAX_PASSES:
-            refuse(f"the loops of this body have more than {_MAX_PASSES:,} passes in all; use smaller sizes")
+            refuse(f"the loops of this body have more than {_MAX_PASSES:,} passes in all. Use smaller sizes")
         yield from one_pass(loop, item)
 
 

@@ -90,7 +90,9 @@ def checked(held: Any) -> Any:
     if type(held) is Unknown:
         held.loop.give_up()
     if held is UNSET:
-        refuse("this name has no value here, because only another branch assigns it")
+        refuse(
+            "this name has no value here, because only another branch assigns it. Give it a value before the branches"
+        )
     return held
 
 
@@ -170,7 +172,7 @@ def binary(left: Any, name: str, right: Any) -> Any:
     if isinstance(left, Container) or isinstance(right, Container):
         return _of_containers(left, name, right)
     if isinstance(left, str) and is_symbolic(right):
-        refuse("a value of the state has no text while the spec is read; for a value per element, use m.constant")
+        refuse("a value of the state cannot be put into a string. For a value per element, use m.constant")
     if name == "truediv" and is_symbolic((left, right)) and type_of(left) and type_of(right):
         total = as_number(right)
         return share(as_number(left), defined_if(_unequal(equal(total, 0)), total))
@@ -194,7 +196,7 @@ def _of_containers(left: Any, name: str, right: Any) -> Any:
     if name in _OF_SETS and all(issubclass(kind, set | frozenset | SetValue) for kind in kinds):
         kind = FrozenSet if isinstance(left, FrozenSet | frozenset) else Set
         return getattr(kind(items_of(left)), _OF_SETS[name])(right)
-    return refuse(f"this operator cannot be translated for {left!r} and {right!r}; use a comprehension")
+    return refuse(f"this operator is not supported for {left!r} and {right!r}. Use a comprehension")
 
 
 def in_place(left: Any, name: str, right: Any) -> Any:
@@ -203,9 +205,9 @@ def in_place(left: Any, name: str, right: Any) -> Any:
         method(left, right)
         return left
     if isinstance(left, SetValue) and isinstance(left, Handle):
-        refuse(f"{left._name} is changed by add(), discard(), assign() and clear()")
+        refuse(f"this operator cannot change the set {left._name}. Use its add(), discard(), assign() or clear()")
     if isinstance(left, Container) and not isinstance(left, Tuple | FrozenSet):
-        refuse(f"this operator cannot change {left!r}; assign a new one")
+        refuse(f"this operator cannot change {left!r}. Assign a new one")
     if is_pythons_container(left):
         check_is_certain()
         return getattr(operator, f"__i{name}__")(left, right.as_python() if isinstance(right, Container) else right)
@@ -287,9 +289,9 @@ def check_is_certain() -> None:
     """Call this before a change to a Python object, which would happen once and whatever the state is."""
     if not is_certain():
         refuse(
-            "this changes a Python object in only some states, or once for each element; keep the value in a "
-            "variable of the machine, or in a name, list, set or dictionary that the action itself makes. "
-            "For a value per element, use m.constant"
+            "this changes a Python object in only some states, or once for each element. Keep the value in a "
+            "variable of the machine, or in a name, list, set or dictionary that the action itself makes. For a "
+            "value per element, use m.constant"
         )
 
 
@@ -386,7 +388,10 @@ def _set_attribute(owner: Any, name: str, new: Any) -> None:
         setattr(owner, name, definite(new))
         return
     if isinstance(getattr(owner, "__dict__", {}).get(name), VariableBase | Handle):
-        refuse(f"{name} is a variable of the machine; write {name}[...] = ... or, for one cell, {name}.next = ...")
+        refuse(
+            f"{name} is a variable of the machine. Write {name}[...] = ... if it has an index, and {name}.next = ... "
+            "if not"
+        )
     attribute = getattr(type(owner), name, None)
     if isinstance(attribute, property) and attribute.fset is not None:
         translated(attribute.fset)(owner, new)

@@ -47,7 +47,7 @@ def one_pass(loop: Loop, item: Item) -> Iterator[Any]:
             continue
         passes_filters, result = loop.generator.apply(item)
         if isinstance(result, list):
-            refuse("a for statement cannot take a generator with several 'for'; nest the loops, or make it a list")
+            refuse("a for statement cannot take a generator with several 'for'. Nest the loops, or make it a list")
         if result is not False:
             for _ in _only_if(passes_filters):
                 yield from _statements(loop, result[0])
@@ -66,4 +66,4 @@ def _statements(loop: Loop, value: Any) -> Iterator[Any]:
     yield value
     flow.restore(flow.merged([*loop.continues, flow.capture(loop.frame)]))
     if current().is_alive and loop in current().disturbed:
-        refuse("this loop changes the container that it iterates over; iterate over a copy, as in list(...)")
+        refuse("this loop changes the container that it iterates over. Iterate over a copy, as in list(...)")

@@ -20,12 +20,12 @@ _MAX_LENGTH = 64
 """Each value is one more copy of the loop's statements."""
 _OPERATORS = {"+": operator.add, "-": operator.sub, "*": operator.mul, "//": operator.floordiv}
 _UNBOUNDED = (
-    "this range depends on the state, and has no small bound that its declarations show; loop up to the greatest "
+    "this range depends on the state, and the declared ranges give it no small limit. Loop up to the greatest "
     "possible value, and leave early, as in 'for i in range(MOST): if i >= count: break'"
 )
 _ANY_DIVISOR = (
-    "this divisor depends on the state, and its declarations do not show that it has only a few values; "
-    "multiply instead, as in 'count * size[j] <= free'"
+    "this divisor depends on the state, and its declarations do not show that it has only a few values. Multiply "
+    "instead, as in 'count * size[j] <= free'"
 )
 
 

@@ -153,7 +153,7 @@ class Reading:
         if self._recorded == self._counts():
             return
         if any(scope.plan is None for scope in self.scopes):
-            raise SpecError("a comprehension or a key must not write, require or choose; use a for statement", where())
+            raise SpecError("a comprehension or a key must not write, require or choose. Use a for statement", where())
         self.effects += 1
         if not self.is_apart and (recording.pending or len(recording.updates) > self._recorded[0]):
             self.begin_stage(recording.stage)

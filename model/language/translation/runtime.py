@@ -126,7 +126,7 @@ def is_sequence(subject: Any, length: int) -> Any:
     if isinstance(subject, List):
         return equal(length_of(subject.stored()), length)
     if isinstance(subject, ElementQueue):
-        refuse("a pattern with several items takes a tuple or a list; write list(...)")
+        refuse("a pattern with several items takes a tuple or a list. Write list(...)")
     return isinstance(subject, Sequence) and not isinstance(subject, str | bytes) and len(subject) == length
 
 

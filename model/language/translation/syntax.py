@@ -49,20 +49,25 @@ _OPERATORS: Final[dict[type[ast.AST], str]] = {
     ast.In: "in",
     ast.NotIn: "not in",
 }
-_TRY: Final = "'try' cannot be translated; test with 'if', or give a default, as in next(..., None) or table.get(key)"
+_TRY: Final = (
+    "'try' is not supported in a spec. Test with 'if', or give a default, as in next(..., None) or table.get(key)"
+)
 _REFUSED: Final[dict[type[ast.AST], str]] = {
     ast.While: (
-        "'while' cannot be translated; give the loop a limit, as in 'for _ in range(MOST): if not more: break', and "
-        "end it with 'else: assert not more', which reports a limit that is too small"
+        "'while' is not supported in a spec, because every loop needs a fixed limit. Write 'for _ in range(LIMIT):', "
+        "and begin its body with 'if not CONDITION: break'. To be told if the limit is too small, end the loop with "
+        "'else: assert not CONDITION'"
     ),
     ast.Try: _TRY,
     ast.TryStar: _TRY,
-    ast.Global: "'global' changes a Python value that is not part of the state; declare it with m.scalar or m.variable",
+    ast.Global: "'global' changes a Python value that is not part of the state. Declare it with m.scalar or m.variable",
 }
-_YIELD: Final = "'yield' cannot be translated; return a list or a generator expression"
-_PATTERN: Final = "this pattern cannot be translated; use values, None, '|', tuples, names and '_', or an if statement"
-_WALRUS: Final = "a name that ':=' sets inside a comprehension cannot be used outside it; use a for statement"
-_PRECEDENCE: Final = "Python applies & and | before comparisons; use 'and' and 'or', or parentheses: (a > b) & (c > d)"
+_YIELD: Final = "'yield' is not supported in a spec. Return a list or a generator expression"
+_PATTERN: Final = (
+    "this pattern is not supported in a spec. Use values, None, '|', tuples, names and '_', or an if statement"
+)
+_WALRUS: Final = "a name that ':=' sets inside a comprehension cannot be used outside it. Use a for statement"
+_PRECEDENCE: Final = "Python applies & and | before comparisons. Use 'and' and 'or', or parentheses: (a > b) & (c > d)"
 _SCOPES: Final = (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda, ast.ClassDef)
 _YIELDS: Final = (ast.Yield, ast.YieldFrom)
 _COMPREHENSIONS: Final = (ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp)

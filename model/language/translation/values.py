@@ -304,8 +304,8 @@ def applied(function: Callable[[Any], Any], value: Any) -> Any:
 
 def _refuse_mixture(value: Either) -> NoReturn:
     raise SpecError(
-        f"this value is {value!r}, so it can only be tested and compared; "
-        "give it one type in all branches: an integer, a boolean, a member of an enum, or an element",
+        f"this value is {value!r}, so it can only be tested and compared. Give it one type in all branches: an "
+        "integer, a boolean, a member of an enum, or an element",
         where(),
     )
 
@@ -397,7 +397,7 @@ def selected(value: Any, symbols: Symbols, condition: Condition) -> Any:
         return Either(*(selected(part, symbols, condition) for part in (value.condition, value.first, value.second)))
     if isinstance(value, Share):
         if any(ratio.symbols for ratio in value.ratios):
-            refuse("a dominant share cannot be kept for each element; compute it from the element where it is used")
+            refuse("a dominant share cannot be kept for each element. Compute it from the element where it is used")
         pairs = (selected((ratio.amount, ratio.total), symbols, condition) for ratio in value.ratios)
         return Share(tuple(Ratio(*pair) for pair in pairs), is_negated=value.is_negated)
     if isinstance(value, Compound):

@@ -58,7 +58,7 @@ def _choice(word: Callable[..., Any], *arguments: Any, **keywords: Any) -> Any:
     """Each pass of a loop has a choice of its own."""
     current().unroll_loops(Form.AT_ONCE, Form.STAGED)
     if any(scope.plan is None for scope in current().scopes):
-        refuse(f"{word.__name__}() inside a generator would choose once for all elements; choose before it")
+        refuse(f"{word.__name__}() inside a generator would choose once for all elements. Choose before it")
     plain = [argument.as_python() if isinstance(argument, List) else argument for argument in arguments]
     with _outside_blocks():
         return word(*plain, **keywords)
@@ -84,7 +84,7 @@ def _when(condition: Any) -> _Block:
 def condition_of(manager: Any) -> Any:
     """Return the condition of ``with when(...):``, which is translated like an ``if``."""
     if not isinstance(manager, _Block):
-        refuse("a with statement cannot be translated; call its set-up and its clean-up as plain statements")
+        refuse("a with statement is not supported in a spec. Call its set-up and its clean-up as plain statements")
     return manager.condition
 
 
@@ -130,7 +130,7 @@ def _quantifier(word: Callable[..., Any], check: Any, function: Callable[..., An
 def _dominant(shares: Any) -> Share:
     items = items_of(shares)
     if any(item.is_present is not True for item in items):
-        refuse("dominant() takes no filter; use a share of 0 instead, as in share(held[r] if counts[r] else 0, ...)")
+        refuse("dominant() takes no filter. Use a share of 0 instead, as in share(held[r] if counts[r] else 0, ...)")
     cases: Any = Cases((item.symbols, definite(item.value)) for item in items)
     return dominant(cases)
 

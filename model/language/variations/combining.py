@@ -63,7 +63,7 @@ def _applied(proposal: _Proposal, base: Machine) -> Machine:
     for change in proposal.changes:
         for subject in change.subjects():
             if subject not in selected and (change.kind, change.name) in changed:
-                raise SpecError(f"{proposal.name} no longer selects {subject}; give it a name of its own", where())
+                raise SpecError(f"{proposal.name} no longer selects {subject}. Give it a name of its own", where())
     return result
 
 

@@ -108,7 +108,7 @@ def edit_claims(
         successors = {}
         for name in [names] if isinstance(names, str) else names:
             if name not in declared:
-                raise SpecError(f"{machine.name} has no property {name}; it has {', '.join(declared)}", where())
+                raise SpecError(f"{machine.name} has no property {name}. It has {', '.join(declared)}", where())
             successors[declared[name]] = change(declared[name])
             machine._changes.append(Change("property", name, is_additive=is_additive))
             machine._record(f"{name} {description}", f"property {name}", is_replaceable=True)
@@ -126,16 +126,19 @@ def change_variable(machine: Variation, name: str, domain: range | None, init: I
     old = next((variable for variable in machine.variables if name in (variable.name, variable.label)), None)
     if old is None:
         known = ", ".join(variable.name for variable in machine.variables)
-        raise SpecError(f"{machine.name} has no variable {name}; it has {known}", where())
+        raise SpecError(f"{machine.name} has no variable {name}. It has {known}", where())
     # Each view describes one data construct, such as a record or a channel, and the variables that hold it.
     if any(old is variable for view in machine.views for variable in view.variables):
-        raise SpecError(f"{machine.name} keeps a data construct in {name}", where())
+        raise SpecError(
+            f"{name} is part of a set, queue, record or channel of {machine.name}, so it cannot be changed alone",
+            where(),
+        )
     machine._note_scope()
     new = copy.copy(old)
     if domain is not None:
         new._set_domain(domain)
         if domain_type(new.domain) != domain_type(old.domain):
-            raise SpecError(f"{name} holds {describe_domain(old.domain)}; for another type, add a variable", where())
+            raise SpecError(f"{name} holds {describe_domain(old.domain)}. For another type, add a variable", where())
     new.initial = old.initial if init is None else _frozen(init)
     widen(new, machine._amendments.enums)  # ``init`` may name members of an enum that has been widened since
     checks.check_initial(machine, new)

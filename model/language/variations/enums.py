@@ -140,8 +140,8 @@ def check_identity(environments: Sequence[Environment]) -> None:
     for function in (function for env in environments if copies for function in env.functions()):
         if owner_of(function).is_spec and _uses_is(code_of(function)):
             raise SpecError(
-                f"{function.__name__} compares with 'is', but {copies[0]} was taken from the wider enum outside it; "
-                f"compare with ==, or write {copies[0]} inside the function",
+                f"{function.__name__} compares with 'is', but {copies[0]} was taken from the wider enum outside it. "
+                f"Compare with ==, or write {copies[0]} inside the function",
                 where(),
             )
 
@@ -150,7 +150,7 @@ def check_internals(part: str, environments: Sequence[Environment]) -> None:
     """Raise SpecError if a body reads the tables in which Python keeps an enum's members, because those do not grow."""
     for name in ("_member_names_", "_member_map_", "_value2member_map_"):
         if any(name in environment.names for environment in environments):
-            raise SpecError(f"{part} reads {name}, which would miss the new members; use __members__", where())
+            raise SpecError(f"{part} reads {name}, which would miss the new members. Use __members__", where())
 
 
 def _uses_is(code: CodeType) -> bool:

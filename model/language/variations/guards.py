@@ -70,7 +70,7 @@ class Place:
         if len(found) != self.copies:
             raise SpecError(
                 f"after the change of a helper or an enum, {self.text!r} no longer identifies one line of "
-                f"{action.name}; make that change first, and then select the line as show prints it",
+                f"{action.name}. Make that change first, and then select the line as show prints it",
                 at,
             )
         return candidates.index(found[0])
@@ -143,7 +143,7 @@ def split_at(action: Action, text: str | Place, at: Location) -> tuple[tuple[Gua
         listed = [each.guard for each in found] or action.guards
         guards = "; ".join(f"{each.name}={guard_text(each)}" if each.name else guard_text(each) for each in listed)
         problem = f"{len(found)} guards of {action.name} match" if found else f"no guard of {action.name} matches"
-        raise SpecError(f"{problem} {text!r}; {'they are' if found else 'it has'}: {guards or 'none'}", at)
+        raise SpecError(f"{problem} {text!r}. {'They are' if found else 'It has'}: {guards or 'none'}", at)
     return _split(action, found[0].number, found[0].operand)
 
 

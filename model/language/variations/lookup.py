@@ -67,12 +67,12 @@ class State(Namespace, Directory):
         names = self._names(name)
         if name not in names:
             known = ", ".join(each.label for each in machine.variables)
-            message = f"{machine.name} has nothing named {name}; its variables are {known}"
+            message = f"{machine.name} has nothing named {name}. Its variables are {known}"
             raise UnknownAttributeError(message, name=name)
         return names[name]
 
     def __setattr__(self, name: str, value: object) -> NoReturn:
-        raise SpecError(f"{name} cannot be set; a write is {name}[...] = ... or {name}.next = ...", where())
+        raise SpecError(f"{name} cannot be set. A write is {name}[...] = ... or {name}.next = ...", where())
 
     def __dir__(self) -> list[str]:
         attached = (name for each in vars(self)["_machine"]._attached.values() for name in dir(each))
@@ -97,7 +97,7 @@ def helper_named(machine: Machine, helper: object) -> FunctionType | MethodType:
     own |= {name: getattr(each, name) for each in owners for name in dir(each)}
     known = ", ".join(sorted(name for name, each in own.items() if _is_helper(each) and not name.startswith("_")))
     raise SpecError(
-        f"{machine.name} has no helper {getattr(helper, '__name__', helper)}; it has {known or 'none'}", where()
+        f"{machine.name} has no helper {getattr(helper, '__name__', helper)}. It has {known or 'none'}", where()
     )
 
 

@@ -37,8 +37,8 @@ def functions_to_replace(
     if len(set(map(code_of, found))) > 1:  # the same text gives equal code in any file or cell
         places = " and ".join(dict.fromkeys(str(definition(code_of(function))) for function in found))
         raise SpecError(
-            f"{machine.name} uses several helpers named {name or helper.__name__}, from {places}; "
-            "give each its own name, and build the machine again",
+            f"{machine.name} uses several helpers named {name or helper.__name__}, from {places}. Give each its own "
+            "name, and build the machine again",
             where(),
         )
     # Later declarations call the function that has the name now, unless that is the replacement or a part of it.
@@ -107,15 +107,15 @@ def enum_to_widen(machine: Machine, kind: object) -> object:
         held = {other for other in held if _is_same_class(other, given)}
     if len(held) > 1:
         raise SpecError(
-            f"{machine.name} uses several enums named {given.__name__}; "
-            "give each its own name, and build the machine again",
+            f"{machine.name} uses several enums named {given.__name__}. Give each its own name, and build the machine "
+            "again",
             where(),
         )
     found = next(iter(held), given)
     if found is not given and not set(given.__members__) <= set(found.__members__):
         raise SpecError(
             f"{machine.name} uses another enum named {given.__name__}, with the members "
-            f"{', '.join(found.__members__)}; build the machine again, or pass the name as a text",
+            f"{', '.join(found.__members__)}. Build the machine again, or pass the name as a text",
             where(),
         )
     return found

@@ -45,7 +45,7 @@ class RelinkedMachine(Machine):
         found = next((action for action in self.actions if action.name == name), None)
         if found is None:
             known = ", ".join(action.name for action in self.actions)
-            raise SpecError(f"{self.name} has no action {name}{consequence}; it has {known}", where())
+            raise SpecError(f"{self.name} has no action {name}{consequence}. It has {known}", where())
         return found
 
     def _action_of(self, function: object, use: str) -> Action:

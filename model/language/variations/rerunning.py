@@ -98,8 +98,8 @@ def _check_repeats[Part: (Action, Property)](machine: Variation, part: Part, rer
         as_before = rerun()
     if differ(machine, part, as_before):
         raise SpecError(
-            f"{part.name} at {part.at} must be read again for this change, but it uses a Python value that has changed "
-            "since it was declared, such as an iterator; compute that value before the declaration",
+            f"{part.name} at {part.at} must be read again for this change, but it uses a Python value that has "
+            "changed since it was declared, such as an iterator. Compute that value before the declaration",
             where(),
         )
 
@@ -128,13 +128,13 @@ def check_is_current(part: Action | Property, amendments: Amendments) -> None:
         if (code := _builder(expr, codes, checked)) is not None:
             raise SpecError(
                 f"{part.name} uses a result of {code.co_name} that was computed outside it, so the helper cannot be "
-                f"replaced there; call {code.co_name} inside {part.name}",
+                f"replaced there. Call {code.co_name} inside {part.name}",
                 where(),
             )
         if isinstance(expr.type, EnumType) and expr.type.cls in amendments.enums:
             raise SpecError(
                 f"{part.name} uses {expr!r}, which was computed outside it, so {expr.type.cls.__name__} cannot gain "
-                f"members; compute it inside {part.name}",
+                f"members. Compute it inside {part.name}",
                 where(),
             )
 

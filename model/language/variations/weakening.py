@@ -22,7 +22,9 @@ def weakened(machine: Machine, claim: Property, unless: Callable[..., Operand]) 
     if not isinstance(unless, FunctionType):
         raise SpecError("unless takes a function, as in lambda: crashed", where())
     if claim.counted:
-        raise SpecError(f"{claim.name} is about actions, so it has no condition to weaken; declare it anew", where())
+        raise SpecError(
+            f"{claim.name} is about actions, so it has no condition to weaken. Declare the property again", where()
+        )
     if not is_rerun():
         machine._check_code(unless)
     known = _named_symbols(claim)
@@ -80,6 +82,6 @@ def _with_exception(condition: Expr, exception: Expr, unbound: set[int], as_prem
 def with_fairness(claim: Property, fairness: tuple[Fairness, ...]) -> Property:
     """Return the liveness property ``claim`` with another fairness."""
     if not claim.kind.is_liveness:
-        kinds = "eventually or leads_to property, and no finitely_often"
-        raise SpecError(f"{claim.name} is no {kinds}, so it assumes no fairness", where())
+        kinds = "eventually, leads_to or finitely_often property"
+        raise SpecError(f"{claim.name} is not an {kinds}, so it assumes no fairness", where())
     return replace(claim, fairness=fairness)

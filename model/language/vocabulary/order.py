@@ -26,12 +26,16 @@ class _Adjacent[S: Sort](ComputedElement[S]):
         self._selection = Selection((element,))
         (origin,) = self._selection.indices
         if not isinstance(origin, Sort):
-            raise SpecError(f"{word}() takes an element of an ordered sort, found {element!r}", where())
+            raise SpecError(f"{word}() takes an element of an ordered sort, but got {element!r}", where())
         self._name, self._sort, self._origin = f"{word}({element!r})", type(origin), origin
         self._forward, self._may_be_none = forward, not wrap
         machine = OPEN.recording.machine if OPEN.recording else None
         if machine is not None and self._sort in machine.sorts and not machine.sorts[self._sort].ordered:
-            raise SpecError(f"{self._name}: {self._sort.__name__} is not declared ordered=True", where())
+            raise SpecError(
+                f"{self._name} needs an order, but {self._sort.__name__} is not declared ordered=True. Add that "
+                "option to m.sort",
+                where(),
+            )
 
     def _holds(self, symbol: Symbol) -> Expr:
         left, right = (self._origin, symbol) if self._forward else (symbol, self._origin)

@@ -34,8 +34,8 @@ def _of_one_generator[F: Callable[..., Expr]](quantifier: F) -> F:
         if len(values) != 1:
             name = quantifier.__name__
             raise SpecError(
-                f"{name} takes one generator over sorts, as in {name}(x[a] for a in App), found {len(values)} values; "
-                f"{_OF_TWO[name]}",
+                f"{name} takes one generator over sorts, as in {name}(x[a] for a in App), but got {len(values)} "
+                f"values. Note that {_OF_TWO[name]}",
                 where(),
             )
         return quantifier(*values)
@@ -69,7 +69,7 @@ def cases_of(word: str, generator: object) -> list[tuple[tuple[Symbol, ...], obj
     if len(bodies) > MAX_CASES:
         raise SpecError(f"{word} ranges over more than {MAX_CASES:,} Python values", at)
     if not bodies and quantifier.has_sort:  # most likely a Python filter that was meant for each element
-        raise SpecError(f"{word}: this generator over a sort gives 0 values; filter with implies() or ite()", at)
+        raise SpecError(f"{word}: this generator over a sort gives 0 values. Filter with implies() or ite()", at)
     return bodies
 
 
@@ -137,7 +137,7 @@ def max_(values: Iterable[Operand] | Operand, *others: Operand) -> Expr:
 def first[S: Sort](element: S, condition: Callable[[S], Operand]) -> Expr:
     """Whether ``element`` is the first of its (ordered) sort for which ``condition`` holds."""
     if not isinstance(element, Sort):
-        raise SpecError(f"first() takes an element of an ordered sort, found {element!r}", where())
+        raise SpecError(f"first() takes an element of an ordered sort, but got {element!r}", where())
     mine = boolean(condition(element), "first()'s condition")
     return logic("&", mine, _none_before(element, condition))
 

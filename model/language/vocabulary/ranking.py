@@ -63,11 +63,11 @@ def argmax[S: Sort](
 def _best(word: str, sort: Any, key: Any, where: Any, *, is_least: bool) -> ComputedElement[Any]:
     machine = OPEN.recording.machine if OPEN.recording else None
     if not is_sort(sort):
-        raise SpecError(f"{word}() takes a sort, found {sort!r}; to test an element, use is_{word}()", errors.where())
+        raise SpecError(f"{word}() takes a sort, but got {sort!r}. To test an element, use is_{word}()", errors.where())
     if machine is not None and sort in machine.sorts and not machine.sorts[sort].ordered:
         raise SpecError(
-            f"{word}() breaks ties by order, but {sort.__name__} is not declared ordered=True; to allow any of "
-            f"the ties, use is_{word}()",
+            f"{word}() breaks ties by order, but {sort.__name__} is not declared ordered=True. To allow any of the "
+            f"ties, use is_{word}()",
             errors.where(),
         )
     symbol = bound_symbol(sort)
@@ -94,7 +94,7 @@ def _is_best(
     is_shared: bool = False,
 ) -> Ranked:
     if not isinstance(element, Sort):
-        raise SpecError(f"{word}() takes an element, such as a parameter, found {element!r}", errors.where())
+        raise SpecError(f"{word}() takes an element, such as a parameter, but got {element!r}", errors.where())
     if not callable(key) or not (where is None or callable(where)):
         raise SpecError(f"{word}(): key and where are functions of an element, as in lambda j: size[j]", errors.where())
     rival = type(element)("other")
@@ -127,5 +127,9 @@ def _parts(word: str, key: object) -> list[Any]:
         return [key]
     value = lift(key)
     if isinstance(value.type, EnumType):
-        raise SpecError(f"{word}(): {value!r} is an enum, which has no order; compare it with a member", errors.where())
+        raise SpecError(
+            f"the key {value!r} of {word}() is an enum, which has no order. Compare it with a member, or map its "
+            "members to numbers",
+            errors.where(),
+        )
     return [value]

@@ -59,7 +59,7 @@ class Share(NoPythonValue):
     If it ``is_negated``, it is minus that. Negated amounts would not do, because a share may be infinite.
     """
 
-    _hint = "; compare a share with another, or use it as a key of argmin()"
+    _hint = ". Compare a share with another, or use it as the key of min() or sorted()"
     _compares_with_symbols = _compares_with_integers = True
 
     def __init__(self, ratios: tuple[Ratio, ...], *, is_negated: bool = False) -> None:
@@ -106,7 +106,11 @@ class Share(NoPythonValue):
         is_number = not isinstance(given, Share)
         other = -_as_share(-integer(given, "a share")) if self.is_negated and is_number else _as_share(given)
         if other.is_negated != self.is_negated:
-            raise SpecError(f"{self!r} {relation} {other!r}: negate both shares, or neither", where())
+            raise SpecError(
+                f"{self!r} {relation} {other!r} compares a negated share with a plain one. Negate both shares, or "
+                "neither",
+                where(),
+            )
         if relation in ("==", "!="):
             strict = self._is_below(other) | other._is_below(self)
         else:
@@ -161,7 +165,7 @@ def dominant(shares: Iterable[Share]) -> Share:
         for symbols, each in cases_of("dominant", shares):
             if isinstance(each, Share) and each.is_negated:
                 raise SpecError(
-                    "dominant() takes no negated share; for the greatest first, write -dominant(...)", where()
+                    "dominant() takes no negated share. For the greatest first, write -dominant(...)", where()
                 )
             yield from (Ratio(r.amount, r.total, (*symbols, *r.symbols)) for r in _as_share(each).ratios)
 

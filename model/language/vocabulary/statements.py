@@ -32,7 +32,7 @@ def require(*conditions: object, **named: object) -> None:
     current = recording("require()", Kind.ACTION)
     if current.loops or current.conditions:
         raise SpecError(
-            "require() inside a for statement or a when block; use all_() or implies() in one require()", where()
+            "require() inside a for statement or a when block. Use all_() or implies() in one require()", where()
         )
     if not conditions and not named:
         raise SpecError("require() takes at least one condition", where())
@@ -50,11 +50,11 @@ class when:
 
     def __bool__(self) -> NoReturn:
         raise SpecError(
-            "a when block has no truth value; join its conditions, as in when(a | b) or when(a & b)", where()
+            "a when block has no truth value. Join its conditions, as in when(a | b) or when(a & b)", where()
         )
 
     def __eq__(self, other: object) -> NoReturn:
-        raise SpecError("a when block cannot be compared; put the comparison inside, as in when(a == b)", where())
+        raise SpecError("a when block cannot be compared. Put the comparison inside, as in when(a == b)", where())
 
     def __enter__(self) -> None:
         self._recording.unentered.pop(id(self), None)
@@ -81,8 +81,8 @@ class when:
 
     def _left_early(self, how: str) -> SpecError:
         return SpecError(
-            f"{how} inside a when block: the body always runs while the spec is read, so the code "
-            "after the block would always be skipped; put the other case in its own when block",
+            f"{how} inside a when block: the body always runs while the spec is read, so the code after the block "
+            "would always be skipped. Put the other case in its own when block",
             self._at,
         )
 
@@ -95,7 +95,7 @@ class when:
         if name is not None:
             raise SpecError(
                 f"{name} is set inside a when block and read after it: the body always runs while the spec is read, "
-                f"so {name} does not depend on the condition; use ite()",
+                f"so {name} does not depend on the condition. Use ite()",
                 line_of(sys._getframe(1)),
             )
 
@@ -111,11 +111,11 @@ def choose(domain: Any, name: str = "choice") -> Expr:
     """
     current = recording("choose()", Kind.ACTION)
     if current.loops or current.conditions:
-        raise SpecError("choose() inside a for statement or a when block; choose once, before it", where())
+        raise SpecError("choose() cannot stand inside a for statement or a when block. Choose once, before it", where())
     if OPEN.quantifiers:
-        raise SpecError("choose() inside a generator would choose once for all elements; choose before it", where())
+        raise SpecError("choose() inside a generator would choose once for all elements. Choose before it", where())
     if not name.isidentifier():
-        raise SpecError(f"choose(): a name must be a Python identifier, not {name!r}", where())
+        raise SpecError(f"the name of a choice must be a Python identifier, not {name!r}", where())
     taken = {s.name for s in (*current.arguments, *current.choices)}
     unique = next(n for n in itertools.chain([name], (f"{name}{i}" for i in itertools.count(2))) if n not in taken)
     if isinstance(domain, list | tuple):
@@ -144,8 +144,8 @@ def _domain_around(options: Sequence[Any]) -> object:
     if options and all(type(option) is int for option in options):
         return range(min(options), max(options) + 1)
     raise SpecError(
-        f"choose(): a list must have members of one enum, or integers, not {options!r}; "
-        "for other values write ite(choose(bool), a, b)",
+        f"choose() takes a list with members of one enum, or with integers, not {options!r}. For other values, write "
+        "'a if choose(bool) else b'",
         where(),
     )
 

@@ -95,7 +95,7 @@ def test_they_are_cases_for_pytest(tmp_path: Path) -> None:
         ),
         (
             "MUTANTS = (Mutant('x', '', 'one_at_a_time', toy, (drop_guard('start', '< 9'),)),)",
-            "no guard of start matches '< 9'; it has: ~running[a]; count_",
+            "no guard of start matches '< 9'. It has: ~running[a]; count_",
         ),
         (
             "MUTANTS = (Mutant('x', '', 'one_at_a_time', toy, (), {'pods': 3}),)",

@@ -174,7 +174,7 @@ def test_only_a_variation_may_replace_a_scope():
     new.scope("tight_quota", "Larger.", capacity=5)
     assert [scope.parameters for scope in new.scopes] == [{"capacity": 5}]
     assert new.base.scopes == pool().scopes
-    with pytest.raises(SpecError, match="two scopes"):
+    with pytest.raises(SpecError, match="two configurations"):
         new.scope("tight_quota", "Again.", capacity=3)
 
 

@@ -349,18 +349,18 @@ def act(k: Job):
         ("for n in in_order(Node):\n  x.next = 1", "ordered=True"),
         ("for j in in_order(Job):\n  x.next = 1\ny[j] = 1", "outside the generator, loop"),
         ("for i in in_order(range(5000)):\n  x.next = 1", "1,000"),
-        ("for j in in_order(line):\n  old = x.now\n  x.next = 1\ny[k] = old", "may have no pass"),
+        ("for j in in_order(line):\n  old = x.now\n  x.next = 1\ny[k] = old", "may never run"),
         ("for j in in_order(Node, key=lambda n: 1):\n  x.next = 1", "ordered=True"),
         ("for j in in_order(Job, key=y):\n  x.next = 1", "functions of an element"),
-        ("t = local(0)\nt.next += 1", "writes nothing"),
+        ("t = local(0)\nt.next += 1", "writes no variable"),
         ("t = local(k)\nx.next = 1", "cannot hold an element"),
         ("old = let(line)\nx.next = old.length()", "one of its values"),
         ("require(argmin(Node, lambda n: 1).is_none())", "is_argmin"),
         ("require(is_argmin(k, y))", "functions of an element"),
-        ("x.next = share(x, 2)", "compare a share"),
-        ("require(-share(x, 2) < share(x, 3))", "negate both"),
-        ("require(share(x, 2) < 0.5)", "expected an expression"),
-        ("x.next = 1\nm.mapping('to', Job, Node, [0, 1])", "declare it before"),
+        ("x.next = share(x, 2)", "Compare a share"),
+        ("require(-share(x, 2) < share(x, 3))", "Negate both"),
+        ("require(share(x, 2) < 0.5)", "is a float"),
+        ("x.next = 1\nm.mapping('to', Job, Node, [0, 1])", "Declare it before"),
     ],
 )
 def test_mistakes_are_refused(body, message, tmp_path):
@@ -374,5 +374,5 @@ def test_a_map_needs_an_element_for_each(values):
     m = Machine("wrong")
     m.sort(Job, 2)
     m.sort(Node, 2)
-    with pytest.raises(SpecError, match="expected"):
+    with pytest.raises(SpecError, match="to needs"):
         m.mapping("to", Job, Node, values)

@@ -183,9 +183,9 @@ def test_diff_reports_a_property_that_a_helper_redefines():
 @pytest.mark.parametrize(
     ("name", "function", "message"),
     [
-        ("usd", lambda: 0, "no helper usd; it has can_stop, give_back, has_room"),
+        ("usd", lambda: 0, "no helper usd. It has can_stop, give_back, has_room"),
         ("start", lambda: 0, "no helper start"),
-        ("used", lambda j: 0, "used has no parameter j; it has old"),
+        ("used", lambda j: 0, "used has no parameter j. It has old"),
         ("used", lambda old: old + 1, "call it"),
         ("can_stop", lambda old: old == 1, "call it"),
         ("used", lambda: Phase.DONE, "unsupported operand"),
@@ -328,7 +328,7 @@ def test_a_property_gains_fairness():
     assert outcomes(new)["runs_end"] is Outcome.VIOLATED
     assert outcomes(new.add_fairness("runs_end", weak(each(new.state.stop))))["runs_end"] is Outcome.HOLDS
     assert outcomes(new.replace_fairness(["runs_end"]))["runs_end"] is Outcome.VIOLATED
-    with pytest.raises(SpecError, match="within_limit is no eventually or leads_to property"):
+    with pytest.raises(SpecError, match="within_limit is not an eventually, leads_to"):
         new.add_fairness("within_limit", weak(new.state.stop))
 
 
@@ -355,7 +355,7 @@ def test_a_variable_is_removed_only_if_nothing_uses_it():
     with pytest.raises(SpecError, match="free cannot be removed, because drain uses it"):
         new.remove("free")
     assert [variable.name for variable in new.remove("free", "drain").variables] == ["phase", "held"]
-    with pytest.raises(SpecError, match="free belongs to another machine"):
+    with pytest.raises(SpecError, match="free, which belongs to another machine"):
         new.add_guard("stop", lambda: new.base.variables[2] > 0)
 
 

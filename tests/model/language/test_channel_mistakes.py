@@ -9,12 +9,12 @@ from tests.helpers.model.mistakes import App, Build, Color, Mistakes, Node, Stat
 mistakes = Mistakes()
 
 
-@mistakes("two variables or tables are named line")
+@mistakes("two variables or constants are named line")
 def a_variable_named_as_a_channel() -> None:
     rich().m.scalar("line", range(2), init=0)  # ERR
 
 
-@mistakes("two variables or tables are named clock")
+@mistakes("two variables or constants are named clock")
 def a_channel_named_as_a_variable() -> None:
     m = Machine("m")
     m.sort(App, 2)
@@ -34,7 +34,7 @@ def message_without_a_field() -> None:
         s.line.send(color=Color.RED, app=a)  # ERR
 
 
-@mistakes("line.send() has no field colour; it has color, app, size")
+@mistakes("line.send() has no field colour. Its fields are color, app, size")
 def message_with_an_unknown_field() -> None:
     s = rich()
 
@@ -43,7 +43,7 @@ def message_with_an_unknown_field() -> None:
         s.line.send(colour=Color.RED, app=a, size=1)  # ERR
 
 
-@mistakes("line.send(): color takes a Color, found State.NEW, which is a State")
+@mistakes("in line.send(), color takes a Color, but got State.NEW, which is a State")
 def message_of_another_enum() -> None:
     s = rich()
 
@@ -52,7 +52,7 @@ def message_of_another_enum() -> None:
         s.line.send(color=State.NEW, app=a, size=1)  # ERR
 
 
-@mistakes("line.send(): size lies within 0..2, found 3")
+@mistakes("in line.send(), size must lie within 0..2, but got 3")
 def message_of_a_number_too_large() -> None:
     s = rich()
 
@@ -61,7 +61,7 @@ def message_of_a_number_too_large() -> None:
         s.line.send(color=Color.RED, app=a, size=3)  # ERR
 
 
-@mistakes("bag.send(): app takes an element of App, found n, which is an element of Node")
+@mistakes("in bag.send(), app takes an element of App, but got n, which is an element of Node")
 def message_of_another_sort() -> None:
     s = rich()
 
@@ -80,7 +80,7 @@ def message_sent_by_a_property() -> None:
         return s.line.is_empty()
 
 
-@mistakes("line.receive() inside a for statement, a when block or a generator")
+@mistakes("line.receive() cannot stand inside a for statement, a when block or a generator")
 def message_received_under_a_condition() -> None:
     s = rich()
 
@@ -90,7 +90,7 @@ def message_received_under_a_condition() -> None:
             s.line.receive(app=a)  # ERR
 
 
-@mistakes("line.send() inside a for statement over App: the order of the messages is undefined")
+@mistakes("line.send() stands inside a for statement over App, so the order of the messages is undefined")
 def queue_filled_in_a_loop() -> None:
     s = rich()
 
@@ -100,7 +100,7 @@ def queue_filled_in_a_loop() -> None:
             s.line.send(color=Color.RED, app=a, size=1)  # ERR
 
 
-@mistakes("a message of line has no field colour; it has color, app, size")
+@mistakes("a message of line has no field colour. Its fields are color, app, size")
 def unknown_field_of_a_message() -> None:
     s = rich()
 
@@ -110,7 +110,7 @@ def unknown_field_of_a_message() -> None:
         require(message.colour == Color.RED)  # ERR
 
 
-@mistakes("inbox[...] takes Node as its elements, found 2")
+@mistakes("inbox[...] takes Node as its elements, but got 2 values")
 def channel_by_two_elements() -> None:
     s = rich()
 
@@ -119,7 +119,7 @@ def channel_by_two_elements() -> None:
         s.inbox[n, n].send(app=a)  # ERR
 
 
-@mistakes("write line.length()")
+@mistakes("Write line.length()")
 def length_of_a_channel() -> None:
     s = rich()
 
@@ -128,17 +128,20 @@ def length_of_a_channel() -> None:
         return len(s.line) < 2  # ERR
 
 
-@mistakes("late: capacity must be a number from 1 to 64, not 0")
+@mistakes("the capacity of late must be a number from 1 to 64, not 0")
 def channel_without_room() -> None:
     rich().m.channel("late", record(app=App), 0)  # ERR
 
 
-@mistakes("late: order must be Order.FIFO or Order.ANY, not 'fifo'")
+@mistakes("the order of late must be Order.FIFO or Order.ANY, not 'fifo'")
 def channel_of_an_unknown_order() -> None:
     rich().m.channel("late", record(app=App), 2, "fifo")  # ERR
 
 
-@mistakes("late: with size there are 2,000 distinct messages", "at most 256")
+@mistakes(
+    "the channel late has 2,000 distinct messages once size is counted, but order=Order.ANY allows at most 256",
+    "at most 256",
+)
 def bag_of_too_many_contents() -> None:
     rich().m.channel("late", record(color=Color, size=range(1000)), 2, Order.ANY)  # ERR
 
@@ -157,14 +160,14 @@ def lossy_channel_beside_an_action_of_its_name() -> None:
 # ---- timers
 
 
-@mistakes("timer late belongs to no clock, so it would never expire; declare m.clock(late)")
+@mistakes("timer late belongs to no clock, so it would never expire. Declare m.clock(late)")
 def timer_without_a_clock() -> None:
     s = rich()
     s.m.timer("late", most=2)  # ERR
     s.m.finish()
 
 
-@mistakes("clock tick2: timer timer already has a clock")
+@mistakes("timer timer already has a clock")
 def timer_with_two_clocks() -> None:
     s = rich()
     s.m.clock(s.timer, name="tick2")  # ERR
@@ -175,7 +178,7 @@ def clock_without_timers() -> None:
     Machine("m").clock()  # ERR
 
 
-@mistakes("timer: units must be within 0..3, not 4")
+@mistakes("the units of timer must be within 0..3, not 4")
 def timer_started_too_high() -> None:
     s = rich()
 
@@ -184,7 +187,7 @@ def timer_started_too_high() -> None:
         s.timer.start(a, units=4)  # ERR
 
 
-@mistakes("timer.start() takes App as its elements, found 0")
+@mistakes("timer.start() takes App as its elements, but got 0 values")
 def timer_without_its_element() -> None:
     s = rich()
 
@@ -193,7 +196,7 @@ def timer_without_its_element() -> None:
         s.timer.start()  # ERR
 
 
-@mistakes("timer.expire() inside a for statement, a when block or a generator")
+@mistakes("timer.expire() cannot stand inside a for statement, a when block or a generator")
 def timer_that_expires_for_all() -> None:
     s = rich()
 
@@ -203,7 +206,7 @@ def timer_that_expires_for_all() -> None:
             s.timer.expire(a)  # ERR
 
 
-@mistakes("timer is not indexed; ask running(), expired() or left()")
+@mistakes("timer is not indexed. Ask its running(), expired() or left()")
 def timer_as_a_variable() -> None:
     s = rich()
 
@@ -212,12 +215,12 @@ def timer_as_a_variable() -> None:
         return all_(s.timer[a] == 0 for a in App)  # ERR
 
 
-@mistakes("late: most must be a number of units, at least 1, not 0")
+@mistakes("the option most of late must be a number of units, at least 1, not 0")
 def timer_of_no_time() -> None:
     rich().m.timer("late", App, most=0)  # ERR
 
 
-@mistakes("clock second's unless takes a boolean, found 1")
+@mistakes("clock second's unless takes a boolean, but got 1, which is an integer")
 def clock_with_a_number() -> None:
     s = rich()
     late = s.m.timer("late", most=2)

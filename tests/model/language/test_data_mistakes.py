@@ -12,7 +12,7 @@ mistakes = Mistakes()
 # ---- sets
 
 
-@mistakes("waiting.add() takes an element of App, found n, which is an element of Node")
+@mistakes("waiting.add() takes an element of App, but got n, which is an element of Node")
 def element_of_another_sort() -> None:
     s = rich()
 
@@ -21,7 +21,7 @@ def element_of_another_sort() -> None:
         s.waiting.add(n)  # ERR
 
 
-@mistakes("pairs.contains() takes App, Node as its elements, found 1")
+@mistakes("pairs.contains() takes App, Node as its elements, but got 1 values")
 def half_a_pair() -> None:
     s = rich()
 
@@ -30,7 +30,7 @@ def half_a_pair() -> None:
         return all_(s.pairs.contains(a) for a in App)  # ERR
 
 
-@mistakes("'|' takes a set of App, found pairs")
+@mistakes("'|' takes a set of App, but got pairs")
 def union_of_different_sets() -> None:
     s = rich()
 
@@ -39,7 +39,7 @@ def union_of_different_sets() -> None:
         return (s.waiting | s.pairs).is_empty()  # ERR
 
 
-@mistakes("'==' takes a set of App, found a")
+@mistakes("'==' takes a set of App, but got a")
 def set_against_an_element() -> None:
     s = rich()
 
@@ -48,7 +48,7 @@ def set_against_an_element() -> None:
         return all_(s.waiting == a for a in App)  # ERR
 
 
-@mistakes("sets compare with <= >= == !=")
+@mistakes("Use <=, >=, == or !=")
 def proper_subset() -> None:
     s = rich()
 
@@ -57,7 +57,7 @@ def proper_subset() -> None:
         return s.waiting < s.members  # ERR
 
 
-@mistakes("write members[...].assign(...)")
+@mistakes("Write members[...].assign(...)")
 def family_in_place_of_a_set() -> None:
     s = rich()
 
@@ -66,7 +66,7 @@ def family_in_place_of_a_set() -> None:
         s.members[n] = a  # ERR
 
 
-@mistakes("waiting is a variable of the machine, and this only sets a Python name")
+@mistakes("does not change the variable waiting of the machine")
 def set_that_is_only_a_name() -> None:
     s = rich()
     waiting = s.waiting  # noqa: F841
@@ -96,17 +96,17 @@ def set_cleared_in_a_property() -> None:
         return s.waiting.is_empty()
 
 
-@mistakes("late: declare the sort first, with m.sort(Ghost, ...)")
+@mistakes("late uses Ghost, which has no size yet")
 def set_of_an_unknown_sort() -> None:
     rich().m.set("late", Ghost)  # ERR
 
 
-@mistakes("late: an index must be a sort, not <enum 'State'>")
+@mistakes("the index of late must be a sort, which is a subclass of Sort, not <enum 'State'>")
 def set_of_an_enum() -> None:
     rich().m.set("late", State)  # ERR
 
 
-@mistakes("two variables or tables are named waiting")
+@mistakes("two variables or constants are named waiting")
 def set_of_a_name_that_is_taken() -> None:
     rich().m.set("waiting", App)  # ERR
 
@@ -114,7 +114,7 @@ def set_of_a_name_that_is_taken() -> None:
 # ---- elements
 
 
-@mistakes("holder takes an element of App, found n, which is an element of Node")
+@mistakes("holder takes an element of App, but got n, which is an element of Node")
 def holder_of_another_sort() -> None:
     s = rich()
 
@@ -123,7 +123,7 @@ def holder_of_another_sort() -> None:
         s.holder.next = n  # ERR
 
 
-@mistakes("holder == takes an element of App, found 1")
+@mistakes("holder == takes an element of App, but got 1")
 def holder_against_a_number() -> None:
     s = rich()
 
@@ -132,7 +132,7 @@ def holder_against_a_number() -> None:
         return s.holder == 1  # ERR
 
 
-@mistakes("place[a] takes an element of Node, found holder")
+@mistakes("place[a] takes an element of Node, but got holder")
 def place_of_another_element() -> None:
     s = rich()
 
@@ -141,7 +141,7 @@ def place_of_another_element() -> None:
         s.place[a] = s.holder  # ERR
 
 
-@mistakes("place[...] takes an element of App, found n")
+@mistakes("place[...] takes an element of App, but got n, which is an element of Node")
 def place_by_another_sort() -> None:
     s = rich()
 
@@ -150,7 +150,7 @@ def place_by_another_sort() -> None:
         s.place[n] = n  # ERR
 
 
-@mistakes("holder is a variable of the machine, and this only sets a Python name")
+@mistakes("does not change the variable holder of the machine")
 def holder_that_is_only_a_name() -> None:
     s = rich()
     holder = s.holder  # noqa: F841
@@ -161,7 +161,7 @@ def holder_that_is_only_a_name() -> None:
         s.waiting.add(a)
 
 
-@mistakes("holder.next is assigned, it cannot be read")
+@mistakes("holder.next is only for writing")
 def next_of_an_element() -> None:
     s = rich()
 
@@ -174,7 +174,7 @@ def next_of_an_element() -> None:
 # ---- records
 
 
-@mistakes("pod has no field status; it has state, tries, node")
+@mistakes("pod has no field status. Its fields are state, tries, node")
 def unknown_field() -> None:
     s = rich()
 
@@ -183,7 +183,7 @@ def unknown_field() -> None:
         s.pod.status[a] = State.DONE  # ERR
 
 
-@mistakes("pod.state cannot be set; write one of its fields")
+@mistakes("pod.state cannot be set. Write one of its fields")
 def field_without_an_index() -> None:
     s = rich()
 
@@ -192,7 +192,7 @@ def field_without_an_index() -> None:
         s.pod.state = State.DONE  # ERR
 
 
-@mistakes("pod_state holds a State, found 1")
+@mistakes("pod_state holds a State, but this line assigns 1, which is an integer")
 def field_of_another_type() -> None:
     s = rich()
 
@@ -201,22 +201,22 @@ def field_of_another_type() -> None:
         s.pod.assign(a, state=1)  # ERR
 
 
-@mistakes("init has no value for tries")
+@mistakes("the init of late has no value for tries")
 def field_without_a_start() -> None:
     rich().m.record("late", App, record(state=State, tries=range(3)), init={"state": State.NEW})  # ERR
 
 
-@mistakes("node starts as none; init has values for state")
+@mistakes("the init of late has a value for node, which starts as none. Give values only for state")
 def start_of_an_element() -> None:
     rich().m.record("late", App, record(state=State, node=Node), init={"state": State.NEW, "node": 0})  # ERR
 
 
-@mistakes("late: the fields must come from record(...), not {'state': <enum 'State'>}")
+@mistakes("the fields of late must come from record(...), not {'state': <enum 'State'>}")
 def record_from_a_dict() -> None:
     rich().m.record("late", App, {"state": State}, init={"state": State.NEW})  # ERR
 
 
-@mistakes("tries: a domain must be bool, an enum class or range(...), not <class 'int'>")
+@mistakes("the values of tries must be given as bool, an enum class or range(...), not int")
 def field_that_is_any_integer() -> None:
     record(tries=int)  # ERR
 

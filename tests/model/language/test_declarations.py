@@ -24,85 +24,85 @@ def sort_declared_twice() -> None:
     m.sort(App, 2)  # ERR
 
 
-@mistakes("expected a subclass of Sort, found <enum 'State'>")
+@mistakes("State is not a subclass of Sort")
 def enum_as_a_sort() -> None:
     m = Machine("m")
     m.sort(State, 3)  # ERR
 
 
-@mistakes("expected a subclass of Sort")
+@mistakes("Sort is not a subclass of Sort, which m.sort needs")
 def the_base_of_all_sorts() -> None:
     m = Machine("m")
     m.sort(Sort, 3)  # ERR
 
 
-@mistakes("App: a sort cannot be both ordered and symmetric")
+@mistakes("App cannot be both ordered and symmetric, because an order tells its elements apart")
 def ordered_and_symmetric() -> None:
     m = Machine("m")
     m.sort(App, 2, ordered=True, symmetric=True)  # ERR
 
 
-@mistakes("App: size must be an integer from 1 to 1000, not 0")
+@mistakes("the size of App must be an integer from 1 to 1000, not 0")
 def sort_without_elements() -> None:
     m = Machine("m")
     m.sort(App, 0)  # ERR
 
 
-@mistakes("App: size must be an integer from 1 to 1000, not 1000000000")
+@mistakes("the size of App must be an integer from 1 to 1000, not 1000000000")
 def enormous_sort() -> None:
     m = Machine("m")
     m.sort(App, 10**9)  # ERR
 
 
-@mistakes("App: size must be an integer from 1 to 1000, not 2.0")
+@mistakes("the size of App must be an integer from 1 to 1000, not 2.0")
 def size_of_a_float() -> None:
     m = Machine("m")
     m.sort(App, 4 / 2)  # ERR
 
 
-@mistakes("App: size must be an integer from 1 to 1000, not True")
+@mistakes("the size of App must be an integer from 1 to 1000, not True")
 def size_of_a_bool() -> None:
     m = Machine("m")
     m.sort(App, True)  # ERR
 
 
-@mistakes("App: size must be an integer from 1 to 1000, not None")
+@mistakes("the size of App must be an integer from 1 to 1000, not None")
 def no_size() -> None:
     m = Machine("m")
     m.sort(App)  # ERR
 
 
-@mistakes("App: names must be distinct, one per element, not ['a', 'a']")
+@mistakes("the names of App must be distinct, one per element, not ['a', 'a']")
 def equal_names() -> None:
     m = Machine("m")
     m.sort(App, names=["a", "a"])  # ERR
 
 
-@mistakes("App: names must be distinct")
+@mistakes("the names of App must be distinct, one per element, not ['a', 'b']")
 def fewer_names_than_elements() -> None:
     m = Machine("m")
     m.sort(App, 3, names=["a", "b"])  # ERR
 
 
-@mistakes("App: names must be a list of 1 to 1000 names, not 'ab'")
+@mistakes("the names of App must be a list of 1 to 1000 names, not 'ab'")
 def names_as_a_string() -> None:
     m = Machine("m")
     m.sort(App, names="ab")  # ERR
 
 
-@mistakes("App: names must be a list of 1 to 1000 names, not []")
+@mistakes("the names of App must be a list of 1 to 1000 names, not []")
 def no_names() -> None:
     m = Machine("m")
     m.sort(App, names=[])  # ERR
 
 
-@mistakes("App: a name must be a string without , [ ] { } ( ), not 'a, b'")
+@mistakes("the name of an element of App must be a string without , [ ] { } ( ), not 'a, b'")
 def name_that_looks_like_two() -> None:
     m = Machine("m")
     m.sort(App, names=["a, b", "c"])  # ERR
 
 
-@mistakes("App: a name must be a string without", "not 7")
+@mistakes("the name of an element of App must be a string without , [ ] { } ( ), not 7", "not 7")
 def name_that_is_a_number() -> None:
     m = Machine("m")
     m.sort(App, names=[7, 8])  # ERR
@@ -111,13 +111,13 @@ def name_that_is_a_number() -> None:
 # ---- variables
 
 
-@mistakes("x: declare the sort first, with m.sort(Ghost, ...)")
+@mistakes("x uses Ghost, which has no size yet")
 def variable_over_an_undeclared_sort() -> None:
     m = Machine("m")
     m.variable("x", Ghost, bool, init=False)  # ERR
 
 
-@mistakes("x: an index must be a sort, not <enum 'State'>")
+@mistakes("the index of x must be a sort, which is a subclass of Sort, not <enum 'State'>")
 def variable_over_an_enum() -> None:
     m = Machine("m")
     m.variable("x", State, bool, init=False)  # ERR
@@ -136,7 +136,7 @@ def variable_over_no_sort() -> None:
     m.variable("x", (), bool, init=False)  # ERR
 
 
-@mistakes("x: a state of 1,000,000 values, more than 10,000")
+@mistakes("with x, a state has 1,000,000 values, and the limit is 10,000")
 def enormous_state() -> None:
     m = Machine("m")
     m.sort(App, 1000)
@@ -144,14 +144,14 @@ def enormous_state() -> None:
     m.variable("x", (App, Node), bool, init=False)  # ERR
 
 
-@mistakes("two variables or tables are named x")
+@mistakes("two variables or constants are named x")
 def two_variables_of_one_name() -> None:
     m = Machine("m")
     m.scalar("x", bool, init=False)
     m.scalar("x", bool, init=False)  # ERR
 
 
-@mistakes("two variables or tables are named x")
+@mistakes("two variables or constants are named x")
 def variable_and_table_of_one_name() -> None:
     m = Machine("m")
     m.sort(App, 2)
@@ -165,37 +165,37 @@ def name_with_a_space() -> None:
     m.scalar("free slots", range(3), init=0)  # ERR
 
 
-@mistakes("x: a domain must be bool, an enum class or range(...), not <class 'int'>")
+@mistakes("the values of x must be given as bool, an enum class or range(...), not int")
 def domain_int() -> None:
     m = Machine("m")
     m.scalar("x", int, init=0)  # ERR
 
 
-@mistakes("x: a domain must be bool, an enum class or range(...), not [1, 2]")
+@mistakes("the values of x must be given as bool, an enum class or range(...), not [1, 2]")
 def domain_list() -> None:
     m = Machine("m")
     m.scalar("x", [1, 2], init=1)  # ERR
 
 
-@mistakes("x: a range must have step 1 and at least one value, not range(3, 3)")
+@mistakes("the range of x must have step 1 and at least one value, not range(3, 3)")
 def empty_range() -> None:
     m = Machine("m")
     m.scalar("x", range(3, 3), init=3)  # ERR
 
 
-@mistakes("x: a range must have step 1 and at least one value, not range(0, 9, 2)")
+@mistakes("the range of x must have step 1 and at least one value, not range(0, 9, 2)")
 def range_with_a_step() -> None:
     m = Machine("m")
     m.scalar("x", range(0, 9, 2), init=0)  # ERR
 
 
-@mistakes("x: a range must be within -2**40..2**40")
+@mistakes("the range of x must be within -2**40..2**40, not range(0, 1000000000000000000000000000000)")
 def enormous_range() -> None:
     m = Machine("m")
     m.scalar("x", range(10**30), init=0)  # ERR
 
 
-@mistakes("x: the enum Nothing has no members")
+@mistakes("x cannot hold the enum Nothing, which has no members")
 def empty_enum() -> None:
     m = Machine("m")
     m.scalar("x", Nothing, init=0)  # ERR
@@ -204,49 +204,49 @@ def empty_enum() -> None:
 # ---- initial values
 
 
-@mistakes("x: initial value 3 is not in 0..2")
+@mistakes("the initial value 3 of x is not in 0..2")
 def initial_value_outside_the_range() -> None:
     m = Machine("m")
     m.scalar("x", range(3), init=3)  # ERR
 
 
-@mistakes("x: initial value -3 is not in -2..2")
+@mistakes("the initial value -3 of x is not in -2..2")
 def initial_value_below_the_range() -> None:
     m = Machine("m")
     m.scalar("x", range(-2, 3), init=-3)  # ERR
 
 
-@mistakes("x: initial value 0 is not in true/false")
+@mistakes("the initial value 0 of x is not in true/false")
 def integer_as_an_initial_boolean() -> None:
     m = Machine("m")
     m.scalar("x", bool, init=0)  # ERR
 
 
-@mistakes("x: initial value True is not in 0..1")
+@mistakes("the initial value True of x is not in 0..1")
 def boolean_as_an_initial_integer() -> None:
     m = Machine("m")
     m.scalar("x", range(2), init=True)  # ERR
 
 
-@mistakes("x: initial value 0 is not in State")
+@mistakes("the initial value 0 of x is not in State")
 def integer_as_an_initial_member() -> None:
     m = Machine("m")
     m.scalar("x", State, init=0)  # ERR
 
 
-@mistakes("x: initial value <Color.RED: 0> is not in State")
+@mistakes("the initial value <Color.RED: 0> of x is not in State")
 def member_of_another_enum() -> None:
     m = Machine("m")
     m.scalar("x", State, init=Color.RED)  # ERR
 
 
-@mistakes("x: initial value 'NEW' is not in State")
+@mistakes("the initial value 'NEW' of x is not in State")
 def string_as_an_initial_value() -> None:
     m = Machine("m")
     m.scalar("x", State, init="NEW")  # ERR
 
 
-@mistakes("x: initial value 5 is not in 0..2")
+@mistakes("the initial value 5 of x is not in 0..2")
 def one_of_several_outside_the_range() -> None:
     m = Machine("m")
     m.scalar("x", range(3), init=one_of(0, 5))  # ERR
@@ -258,14 +258,14 @@ def one_of_nothing() -> None:
     m.scalar("x", range(3), init=one_of())  # ERR
 
 
-@mistakes("x: expected 2 values, one per App, found 3")
+@mistakes("x needs 2 values, one per App, but got 3")
 def list_of_the_wrong_length() -> None:
     m = Machine("m")
     m.sort(App, 2)
     m.variable("x", App, range(3), init=[0, 1, 2])  # ERR
 
 
-@mistakes("x: expected 3 values, one per Node, found 2")
+@mistakes("x needs 3 values, one per Node, but got 2")
 def inner_list_of_the_wrong_length() -> None:
     m = Machine("m")
     m.sort(App, 2)
@@ -273,20 +273,20 @@ def inner_list_of_the_wrong_length() -> None:
     m.variable("x", (App, Node), range(3), init=[[0, 1], [1, 2]])  # ERR
 
 
-@mistakes("x: expected a single value, found 2")
+@mistakes("x needs a single value, but got 2")
 def list_for_a_scalar() -> None:
     m = Machine("m")
     m.scalar("x", range(3), init=[0, 1])  # ERR
 
 
-@mistakes("x: expected a single value, found 2")
+@mistakes("x needs a single value, but got 2")
 def list_nested_too_deep() -> None:
     m = Machine("m")
     m.sort(App, 2)
     m.variable("x", App, range(3), init=[[0, 1], [1, 2]])  # ERR
 
 
-@mistakes("m: more than 10,000,000 combinations of initial values, counted up to x")
+@mistakes("the spec m has more than 10,000,000 combinations of initial values, counted up to x")
 def enormous_number_of_initial_states() -> None:
     m = Machine("m")
     m.sort(App, 30)
@@ -302,28 +302,28 @@ def enormous_number_of_initial_states() -> None:
 # ---- tables
 
 
-@mistakes("c: expected 2 values, one per App, found 1")
+@mistakes("c needs 2 values, one per App, but got 1")
 def table_of_the_wrong_length() -> None:
     m = Machine("m")
     m.sort(App, 2)
     m.constant("c", App, [1])  # ERR
 
 
-@mistakes("c[0, 1]: a constant must be an int", "not 'far'")
+@mistakes("the constant c[0, 1] must be an int within -2**40..2**40, not 'far'", "not 'far'")
 def table_of_strings() -> None:
     m = Machine("m")
     m.sort(App, 2)
     m.constant("c", (App, App), [[0, "far"], [1, 0]])  # ERR
 
 
-@mistakes("c[1]: a constant must be an int", "not True")
+@mistakes("the constant c[1] must be an int within -2**40..2**40, not True", "not True")
 def table_of_booleans() -> None:
     m = Machine("m")
     m.sort(App, 2)
     m.constant("c", App, [0, True])  # ERR
 
 
-@mistakes("c[1]: a constant must be an int within -2**40..2**40, not 10")
+@mistakes("the constant c[1] must be an int within -2**40..2**40, not 100000000000000000000")
 def table_with_an_enormous_value() -> None:
     m = Machine("m")
     m.sort(App, 2)
@@ -333,7 +333,7 @@ def table_with_an_enormous_value() -> None:
 # ---- indices
 
 
-@mistakes("held is indexed by [App, Node], found n, which is an element of Node, where a parameter")
+@mistakes("held is indexed by [App, Node], so it needs an element of App, but got n, which is an element of Node")
 def swapped_indices() -> None:
     s = small()
 
@@ -342,7 +342,7 @@ def swapped_indices() -> None:
         s.held[n, a] = 1  # ERR
 
 
-@mistakes("held is indexed by [App, Node], found n, which is an element of Node,")
+@mistakes("held is indexed by [App, Node], so it needs an element of App, but got n, which is an element of Node")
 def swapped_indices_in_a_read() -> None:
     s = small()
 
@@ -351,7 +351,7 @@ def swapped_indices_in_a_read() -> None:
         return all_(s.held[n, a] < 3 for a in App for n in Node)  # ERR
 
 
-@mistakes("held is indexed by [App, Node], found 1 indices")
+@mistakes("held is indexed by [App, Node], but got 1 indices")
 def too_few_indices() -> None:
     s = small()
 
@@ -360,7 +360,7 @@ def too_few_indices() -> None:
         s.held[a] = 1  # ERR
 
 
-@mistakes("tasks is indexed by [App], found 2 indices")
+@mistakes("tasks is indexed by [App], but got 2 indices")
 def too_many_indices() -> None:
     s = small()
 
@@ -369,7 +369,7 @@ def too_many_indices() -> None:
         s.tasks[a, n] = 1  # ERR
 
 
-@mistakes("tasks is indexed by [App], found 0")
+@mistakes("tasks is indexed by [App], so it needs an element of App, but got 0")
 def index_by_a_number() -> None:
     s = small()
 
@@ -378,7 +378,7 @@ def index_by_a_number() -> None:
         s.tasks[0] = 1  # ERR
 
 
-@mistakes("tasks is indexed by [App], found slice(None, None, None)")
+@mistakes("tasks is indexed by [App], so it needs an element of App, but got slice(None, None, None)")
 def index_by_a_slice() -> None:
     s = small()
 
@@ -387,7 +387,7 @@ def index_by_a_slice() -> None:
         s.tasks[:] = 1  # ERR
 
 
-@mistakes("tasks is indexed by [App], found tasks[a], which is an integer,")
+@mistakes("tasks is indexed by [App], so it needs an element of App, but got tasks[a], which is an integer")
 def index_by_a_value() -> None:
     s = small()
 
@@ -396,7 +396,7 @@ def index_by_a_value() -> None:
         s.tasks[s.tasks[a]] = 1  # ERR
 
 
-@mistakes("capacity is indexed by [Node], found a, which is an element of App,")
+@mistakes("capacity is indexed by [Node], so it needs an element of Node, but got a, which is an element of App")
 def table_indexed_by_another_sort() -> None:
     s = small()
 
@@ -405,7 +405,7 @@ def table_indexed_by_another_sort() -> None:
         return all_(s.capacity[a] < 3 for a in App)  # ERR
 
 
-@mistakes("distance is indexed by [Node, Node], found 1 indices")
+@mistakes("distance is indexed by [Node, Node], but got 1 indices")
 def table_with_too_few_indices() -> None:
     s = small()
 
@@ -414,7 +414,7 @@ def table_with_too_few_indices() -> None:
         return all_(s.distance[n] < 3 for n in Node)  # ERR
 
 
-@mistakes("capacity is a table of constants, it cannot be written")
+@mistakes("capacity is a constant, so it cannot be written")
 def table_written() -> None:
     s = small()
 
@@ -426,7 +426,7 @@ def table_written() -> None:
 # ---- actions
 
 
-@mistakes("action act returns (tasks[a] < 3); an action must not return a value")
+@mistakes("action act returns (tasks[a] < 3), but an action must not return a value")
 def action_that_returns() -> None:
     s = small()
 
@@ -437,7 +437,7 @@ def action_that_returns() -> None:
         return room
 
 
-@mistakes("action act writes nothing")
+@mistakes("action act writes no variable, so it would change nothing")
 def action_that_writes_nothing() -> None:
     s = small()
 
@@ -459,7 +459,10 @@ def two_actions_of_one_name() -> None:
         s.tasks[a] = 2
 
 
-@mistakes("action act: parameter a must be annotated with a sort, found nothing", "choose()")
+@mistakes(
+    "parameter a of action act must be annotated with a subclass of Sort, as in 'a: App', but it has no annotation",
+    "choose()",
+)
 def parameter_without_annotation() -> None:
     s = small()
 
@@ -468,7 +471,10 @@ def parameter_without_annotation() -> None:
         s.tasks[a] = 1
 
 
-@mistakes("action act: parameter state must be annotated with a sort, found State")
+@mistakes(
+    "parameter state of action act must be annotated with a subclass of Sort, as in 'state: App', but it "
+    "has the annotation State"
+)
 def parameter_of_an_enum() -> None:
     s = small()
 
@@ -477,7 +483,9 @@ def parameter_of_an_enum() -> None:
         s.clock.next = 1
 
 
-@mistakes("action act: parameter k must be annotated with a sort, found int")
+@mistakes(
+    "parameter k of action act must be annotated with a subclass of Sort, as in 'k: App', but it has the annotation int"
+)
 def parameter_of_a_number() -> None:
     s = small()
 
@@ -486,7 +494,10 @@ def parameter_of_a_number() -> None:
         s.tasks[a] = k
 
 
-@mistakes("action act: parameter apps must be annotated with a sort")
+@mistakes(
+    "parameter apps of action act must be annotated with a subclass of Sort, as in 'apps: App', but it "
+    "has the annotation App"
+)
 def any_number_of_parameters() -> None:
     s = small()
 
@@ -495,7 +506,7 @@ def any_number_of_parameters() -> None:
         s.clock.next = 1
 
 
-@mistakes("action act: declare the sort first, with m.sort(Ghost, ...)")
+@mistakes("action act uses Ghost, which has no size yet")
 def parameter_of_an_undeclared_sort() -> None:
     s = small()
 
@@ -525,7 +536,7 @@ def decorator_with_a_name() -> None:
     s.m.action("act")  # ERR
 
 
-@mistakes("act: the body of an action must be an ordinary function, without yield or async")
+@mistakes("act is an action, so it must be an ordinary function, without yield or async")
 def action_with_yield() -> None:
     s = small()
 
@@ -561,7 +572,7 @@ def property_inside_an_action() -> None:
         s.tasks[a] = 2
 
 
-@mistakes("a variable or table is declared inside act; declare it before")
+@mistakes("a variable or constant is declared inside act. Declare it before, in the spec's function")
 def variable_inside_an_action() -> None:
     s = small()
 
@@ -571,7 +582,7 @@ def variable_inside_an_action() -> None:
         more.next = True
 
 
-@mistakes("a sort is declared inside claim; declare it before")
+@mistakes("a sort is declared inside claim. Declare it before, in the spec's function")
 def sort_inside_a_property() -> None:
     s = small()
 
@@ -584,7 +595,10 @@ def sort_inside_a_property() -> None:
 # ---- properties
 
 
-@mistakes("claim returns nothing; it must return a boolean expression")
+@mistakes(
+    "the property claim returns nothing. End it with 'return CONDITION', where the condition is true or "
+    "false in each state"
+)
 def property_that_returns_nothing() -> None:
     s = small()
 
@@ -593,7 +607,7 @@ def property_that_returns_nothing() -> None:
         _ = s.clock < 3
 
 
-@mistakes("claim must return a boolean expression, found clock")
+@mistakes("the property claim must return a condition that is true or false, but it returns clock")
 def property_that_returns_a_number() -> None:
     s = small()
 
@@ -602,7 +616,7 @@ def property_that_returns_a_number() -> None:
         return s.clock
 
 
-@mistakes("claim must return a boolean expression, found 1")
+@mistakes("the property claim must return a condition that is true or false, but it returns 1")
 def property_that_returns_one() -> None:
     s = small()
 
@@ -611,7 +625,7 @@ def property_that_returns_one() -> None:
         return 1
 
 
-@mistakes("claim must return a boolean expression, found (busy, (clock < 3))")
+@mistakes("the property claim must return a condition that is true or false, but it returns (busy, (clock < 3))")
 def property_that_returns_two() -> None:
     s = small()
 
@@ -620,7 +634,10 @@ def property_that_returns_two() -> None:
         return s.busy, s.clock < 3
 
 
-@mistakes("property claim takes no parameters; quantify with all_")
+@mistakes(
+    "the property claim takes no parameters. To state it for every element, remove them and return a "
+    "condition like all(held[j] <= 2 for j in Job)"
+)
 def property_with_a_parameter() -> None:
     s = small()
 
@@ -642,7 +659,7 @@ def two_properties_of_one_name() -> None:
         return s.busy
 
 
-@mistakes("deadlock_free is a built-in property; choose another name")
+@mistakes("deadlock_free is a built-in property. Choose another name")
 def property_with_a_built_in_name() -> None:
     s = small()
 
@@ -660,7 +677,7 @@ def property_without_a_function() -> None:
 # ---- what speaks of actions
 
 
-@mistakes("enabled() takes actions of this machine, found <function")
+@mistakes("enabled() takes functions that @m.action has declared on this machine, but got <function")
 def enabled_of_a_function() -> None:
     s = small()
 
@@ -671,7 +688,7 @@ def enabled_of_a_function() -> None:
         return s.m.enabled(helper)  # ERR
 
 
-@mistakes("enabled() takes actions of this machine")
+@mistakes("enabled() takes functions that @m.action has declared on this machine, but got <function")
 def enabled_of_another_machine() -> None:
     s, other = small(), small()
 
@@ -684,7 +701,7 @@ def enabled_of_another_machine() -> None:
         return s.m.enabled(act)  # ERR
 
 
-@mistakes("enabled(act): expected (a, n)")
+@mistakes("enabled(act, ...) takes either no arguments or one for each parameter of act(a, n)")
 def enabled_with_too_few_arguments() -> None:
     s = small()
 
@@ -697,7 +714,7 @@ def enabled_with_too_few_arguments() -> None:
         return all_(s.m.enabled(act, a) for a in App)  # ERR
 
 
-@mistakes("enabled(act): expected (a, n)")
+@mistakes("enabled(act, ...) takes either no arguments or one for each parameter of act(a, n)")
 def enabled_with_swapped_arguments() -> None:
     s = small()
 
@@ -710,7 +727,7 @@ def enabled_with_swapped_arguments() -> None:
         return all_(s.m.enabled(act, n, a) for a in App for n in Node)  # ERR
 
 
-@mistakes("enabled(act): expected (a)")
+@mistakes("enabled(act, ...) takes either no arguments or one for each parameter of act(a)")
 def enabled_with_a_number() -> None:
     s = small()
 
@@ -736,7 +753,7 @@ def enabled_of_a_later_action() -> None:
         s.tasks[a] = 1
 
 
-@mistakes("action late comes after", "refers to all actions")
+@mistakes("action late is declared after", "refers to all actions")
 def action_after_any_enabled() -> None:
     s = small()
 
@@ -771,7 +788,7 @@ def action_after_a_timeout() -> None:
         s.tasks[a] = 2
 
 
-@mistakes("time_out is not declared yet", "require(~m.any_enabled())")
+@mistakes("time_out is not declared yet", "require(not m.any_enabled())")
 def timeout_that_names_itself() -> None:
     s = small()
 
@@ -781,7 +798,7 @@ def timeout_that_names_itself() -> None:
         s.tasks[a] = 0
 
 
-@mistakes("takes actions of this machine", "require(~m.any_enabled())")
+@mistakes("takes functions that @m.action has declared on this machine", "require(not m.any_enabled())")
 def timeout_that_quotes_its_name() -> None:
     s = small()
 
@@ -791,7 +808,7 @@ def timeout_that_quotes_its_name() -> None:
         s.tasks[a] = 0
 
 
-@mistakes("any_enabled(but=...) takes actions of this machine")
+@mistakes("any_enabled(but=...) takes functions that @m.action has declared on this machine, but got <function")
 def any_enabled_but_a_function() -> None:
     s = small()
 
@@ -809,7 +826,7 @@ def any_enabled_but_a_function() -> None:
 # ---- two machines
 
 
-@mistakes("claim: clock belongs to another machine")
+@mistakes("claim reads clock, which belongs to another machine")
 def variable_of_another_machine_read() -> None:
     s, other = small(), small()
 
@@ -818,7 +835,7 @@ def variable_of_another_machine_read() -> None:
         return other.clock < 3  # ERR
 
 
-@mistakes("act: clock belongs to another machine")
+@mistakes("act writes clock, which belongs to another machine")
 def variable_of_another_machine_written() -> None:
     s, other = small(), small()
 
@@ -827,7 +844,7 @@ def variable_of_another_machine_written() -> None:
         other.clock.next = 3  # ERR
 
 
-@mistakes("claim: capacity belongs to another machine")
+@mistakes("claim reads capacity, which belongs to another machine")
 def table_of_another_machine() -> None:
     s, other = small(), small()
 

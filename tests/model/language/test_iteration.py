@@ -70,7 +70,7 @@ def iter_and_next() -> None:
         return s.ready[next(iter(App))]  # ERR
 
 
-@mistakes("App[...] has no meaning", "elements are not numbered")
+@mistakes("App[...] has no meaning", "Elements are not numbered")
 def numbered_element() -> None:
     s = small()
 
@@ -98,7 +98,7 @@ def generator_made_a_list() -> None:
         return values[0]  # ERR
 
 
-@mistakes("claim must return a boolean expression, found <generator")
+@mistakes("the property claim must return a condition that is true or false, but it returns <generator")
 def generator_never_closed() -> None:
     s = small()
 
@@ -163,7 +163,7 @@ def generator_used_twice() -> None:
         return any_(readies) & any_(readies)  # ERR
 
 
-@mistakes("'yield' cannot")
+@mistakes("'yield' is not supported")
 def generator_function() -> None:
     s = small()
 
@@ -231,7 +231,7 @@ def exception_in_a_for_statement() -> None:
             s.tasks[a] = 3 // nodes  # ERR
 
 
-@mistakes("'try' cannot")
+@mistakes("'try' is not supported")
 def exception_in_a_for_statement_that_is_caught() -> None:
     s = small()
 
@@ -245,7 +245,7 @@ def exception_in_a_for_statement_that_is_caught() -> None:
             pass
 
 
-@mistakes("Ghost is not declared in this machine")
+@mistakes("uses Ghost, which is not declared in this machine")
 def undeclared_sort_in_a_quantifier() -> None:
     s = small()
 
@@ -254,7 +254,7 @@ def undeclared_sort_in_a_quantifier() -> None:
         return sum_(1 for g in Ghost) <= 3  # ERR
 
 
-@mistakes("Ghost is not declared in this machine")
+@mistakes("uses Ghost, which is not declared in this machine")
 def undeclared_sort_in_a_for_statement() -> None:
     s = small()
 
@@ -264,7 +264,7 @@ def undeclared_sort_in_a_for_statement() -> None:
             s.clock.next += 1  # ERR
 
 
-@mistakes("Ghost is not declared in this machine")
+@mistakes("uses Ghost, which is not declared in this machine")
 def undeclared_sort_chosen() -> None:
     s = small()
 

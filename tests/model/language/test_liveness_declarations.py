@@ -72,7 +72,10 @@ def leads_to_without_fairness() -> None:
         return s.busy, s.busy
 
 
-@mistakes("@m.eventually: fairness must be a list", "not weak(tick)")
+@mistakes(
+    "the fairness of @m.eventually must be a list, as in @m.eventually(fairness=[weak(finish)]), not weak(tick)",
+    "not weak(tick)",
+)
 def fairness_that_is_no_list() -> None:
     s = machine()
 
@@ -81,7 +84,10 @@ def fairness_that_is_no_list() -> None:
         return s.busy
 
 
-@mistakes("@m.eventually: fairness must come from weak(), strong() or m.progress(), not <function")
+@mistakes(
+    "each item in the fairness of @m.eventually must come from weak(), strong() or m.progress(), as in "
+    "@m.eventually(fairness=[weak(finish)]), but one is tick"
+)
 def an_action_instead_of_its_fairness() -> None:
     s = machine()
 
@@ -90,7 +96,10 @@ def an_action_instead_of_its_fairness() -> None:
         return s.busy
 
 
-@mistakes("@m.leads_to: fairness must come from weak(), strong() or m.progress(), not each(start)")
+@mistakes(
+    "each item in the fairness of @m.leads_to must come from weak(), strong() or m.progress(), as in "
+    "@m.leads_to(fairness=[weak(finish)]), but one is each(start)"
+)
 def each_without_weak_or_strong() -> None:
     s = machine()
 
@@ -99,14 +108,14 @@ def each_without_weak_or_strong() -> None:
         return s.busy, s.busy
 
 
-@mistakes("weak() takes an action, declared by @m.action before, found <function")
+@mistakes("weak() takes an action that @m.action has declared above it, but got <function")
 def fairness_of_a_helper() -> None:
     def helper() -> None: ...
 
     weak(helper)  # ERR
 
 
-@mistakes("strong() takes an action, declared by @m.action before, found 'tick'")
+@mistakes("strong() takes an action that @m.action has declared above it, but got 'tick'")
 def fairness_of_a_name() -> None:
     strong("tick")  # type: ignore[arg-type]  # ERR
 
@@ -121,27 +130,27 @@ def fairness_of_another_machine() -> None:
         return s.busy
 
 
-@mistakes("each(tick): tick has no parameters; leave each() out")
+@mistakes("tick has no parameters, so each(tick) has no meaning. Leave each() out")
 def each_of_an_action_without_parameters() -> None:
     each(machine().tick)  # ERR
 
 
-@mistakes("each(start, ...) takes names of parameters of start", "('a', 'n')", "found 'm'")
+@mistakes("each(start, ...) takes names of parameters of start", "('a', 'n')", "but got 'm'")
 def each_of_a_parameter_that_is_not_there() -> None:
     each(machine().start, "m")  # ERR
 
 
-@mistakes("each(start, ...) takes names of parameters of start, each once", "found 'a'")
+@mistakes("each(start, ...) takes names of parameters of start, each once", "but got 'a'")
 def each_of_a_parameter_twice() -> None:
     each(machine().start, "a", "a")  # ERR
 
 
-@mistakes("each(start, ...) takes names of parameters of start", "found 'many'")
+@mistakes("each(start, ...) takes names of parameters of start", "but got 'many'")
 def each_of_a_choice() -> None:
     each(machine().start, "many")  # ERR
 
 
-@mistakes("progress(but=...) takes actions of this machine")
+@mistakes("progress(but=...) takes functions that @m.action has declared on this machine, but got <function")
 def progress_but_another_machines_action() -> None:
     machine().m.progress(but=[machine().tick])  # ERR
 
@@ -152,7 +161,7 @@ def progress_of_nothing() -> None:
     s.m.progress(but=[s.tick, s.start])  # ERR
 
 
-@mistakes("action late comes after", "refers to all actions")
+@mistakes("action late is declared after", "refers to all actions")
 def an_action_after_progress() -> None:
     s = machine()
     s.m.progress()
@@ -180,7 +189,7 @@ def leads_to_of_nothing() -> None:
         _ = s.busy
 
 
-@mistakes("done must return a boolean expression, found (clock + 0)")
+@mistakes("the property done must return a condition that is true or false, but it returns (clock + 0)")
 def leads_to_a_number() -> None:
     s = machine()
 
@@ -189,7 +198,7 @@ def leads_to_a_number() -> None:
         return s.busy, s.clock + 0
 
 
-@mistakes("done must return a boolean expression, found (")
+@mistakes("the property done must return a condition that is true or false, but it returns (busy, busy)")
 def eventually_a_pair() -> None:
     s = machine()
 
@@ -207,7 +216,10 @@ def eventually_nothing() -> None:
         _ = s.busy
 
 
-@mistakes("property done: parameter n must be annotated with a sort, found int")
+@mistakes(
+    "parameter n of property done must be annotated with a subclass of Sort, as in 'n: App', but it has "
+    "the annotation int"
+)
 def a_parameter_that_is_no_element() -> None:
     s = machine()
 
@@ -216,7 +228,7 @@ def a_parameter_that_is_no_element() -> None:
         return s.clock == n
 
 
-@mistakes("property done: declare the sort first, with m.sort(Ghost, ...)")
+@mistakes("property done uses Ghost, which has no size yet")
 def a_parameter_of_an_undeclared_sort() -> None:
     s = machine()
 
@@ -357,7 +369,7 @@ def test_a_machine_with_only_a_leads_to_property_round_trips(tmp_path: Path) -> 
 
 def test_a_property_with_another_machines_variable_is_refused() -> None:
     s, other = machine(), machine()
-    with pytest.raises(SpecError, match="busy belongs to another machine"):
+    with pytest.raises(SpecError, match="busy, which belongs to another machine"):
 
         @s.m.leads_to(fairness=[])
         def done() -> tuple[Expr, Expr]:

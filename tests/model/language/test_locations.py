@@ -41,7 +41,7 @@ def index_in_a_long_sum() -> None:
         )
 
 
-@mistakes("tasks holds an integer, found State.NEW")
+@mistakes("tasks holds an integer, but this line assigns State.NEW, which is a State")
 def value_in_the_line_below() -> None:
     s = small()
 
@@ -52,7 +52,7 @@ def value_in_the_line_below() -> None:
         )
 
 
-@mistakes("action act writes nothing")
+@mistakes("action act writes no variable, so it would change nothing")
 def below_several_decorators() -> None:
     s = small()
 
@@ -114,4 +114,4 @@ def test_an_error_of_the_whole_machine_has_no_line() -> None:
     with pytest.raises(SpecError) as caught:
         s.m.finish()
     assert caught.value.at is None
-    assert str(caught.value) == "small: a spec needs at least one action"
+    assert str(caught.value).startswith("the spec small needs at least one action")

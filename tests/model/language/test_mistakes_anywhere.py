@@ -194,7 +194,7 @@ listed, nested = [mode], {"all": [mode]}
     ],
 )
 def test_a_wrong_is_is_found_outside_the_bodies(total: str, reports: Reports) -> None:
-    assert any("use ==" in text for text in reports(f"{HELPERS}total = {total}", "outside"))
+    assert any("Use ==" in text for text in reports(f"{HELPERS}total = {total}", "outside"))
 
 
 @pytest.mark.parametrize(
@@ -211,7 +211,7 @@ def test_a_wrong_is_is_found_outside_the_bodies(total: str, reports: Reports) ->
     ],
 )
 def test_a_right_is_is_accepted_outside_the_bodies(total: str, reports: Reports) -> None:
-    assert not any("use ==" in text for text in reports(f"{HELPERS}total = {total}", "outside"))
+    assert not any("Use ==" in text for text in reports(f"{HELPERS}total = {total}", "outside"))
 
 
 @pytest.mark.parametrize(("mark", "slips"), [("", 1), ("# intended", 0)])
@@ -239,7 +239,7 @@ def test_a_body_that_a_debugger_has_entered_is_not_trusted(reports: Reports) -> 
 @pytest.mark.no_cover  # there is no watch beside another tracer
 def test_a_wrong_is_is_found_however_the_value_arrives(total: str, reports: Reports) -> None:
     found = reports(f"import functools\n{HELPERS}total = {total}", "outside")
-    assert any("use ==" in text for text in found)
+    assert any("Use ==" in text for text in found)
     assert sys.gettrace() is None
 
 

@@ -168,7 +168,7 @@ def test_a_choice_from_a_list(domain, init, options) -> None:
 def test_other_lists_are_refused(options) -> None:
     m = Machine("choice")
     answer = m.scalar("answer", range(2), init=0)
-    with pytest.raises(SpecError, match="members of one enum, or integers"):
+    with pytest.raises(SpecError, match="members of one enum, or with integers"):
 
         @m.action
         def reply() -> None:

@@ -112,7 +112,7 @@ def test_the_replacement_of_a_helper_may_pass_arguments_to_the_old_one():
 
 
 def test_a_write_that_later_statements_read_cannot_be_dropped_alone():
-    with pytest.raises(SpecError, match="anew"):
+    with pytest.raises(SpecError, match=r"whole action .*again"):
         Variation(pool()).drop_write("take", "held")
 
 
@@ -130,7 +130,7 @@ def test_plain_python_in_a_helper_does_not_change_the_meaning_of_a_loop_in_core_
             with when(total() < 3):
                 held[j] += 1
 
-    with pytest.raises(SpecError, match="anew"):
+    with pytest.raises(SpecError, match=r"whole action .*again"):
         Variation(m).replace_helper("total", lambda: sum(held[k] for k in Job))
 
 

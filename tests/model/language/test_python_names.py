@@ -119,7 +119,7 @@ def last_element_kept() -> None:
         s.tasks[last] = 1
 
 
-@mistakes("a is used outside the generator, loop or action that binds it")
+@mistakes("a is used outside the generator, loop or action that defines it")
 def element_used_after_its_loop() -> None:
     s = small()
 
@@ -130,7 +130,7 @@ def element_used_after_its_loop() -> None:
         s.ready[a] = True  # ERR
 
 
-@mistakes("b is used outside the generator, loop or action that binds it")
+@mistakes("in act, b is used outside the generator, loop or action that defines it")
 def value_used_after_its_loop() -> None:
     s = small()
 
@@ -141,7 +141,7 @@ def value_used_after_its_loop() -> None:
         s.clock.next = value
 
 
-@mistakes("a is used outside the generator, loop or action that binds it")
+@mistakes("a is used outside the generator, loop or action that defines it")
 def element_kept_for_another_action() -> None:
     s = small()
     kept = {}
@@ -156,7 +156,7 @@ def element_kept_for_another_action() -> None:
         s.tasks[kept[0]] = 2  # ERR
 
 
-@mistakes("a is used outside the generator, loop or action that binds it")
+@mistakes("a is used outside the generator, loop or action that defines it")
 def element_kept_for_a_property() -> None:
     s = small()
     kept = []
@@ -174,7 +174,7 @@ def element_kept_for_a_property() -> None:
 # ---- a variable's name set as a Python name
 
 
-@mistakes("clock is a variable of the machine, and this only sets a Python name", "clock.next = ...")
+@mistakes("does not change the variable clock of the machine", "Write clock.next")
 def scalar_assigned_by_its_name() -> None:
     s = small()
 
@@ -184,7 +184,7 @@ def scalar_assigned_by_its_name() -> None:
         clock = 3  # noqa: F841  # ERR
 
 
-@mistakes("time is a variable of the machine", "time.next = ...")
+@mistakes("does not change the variable time of the machine", "Write time.next")
 def scalar_assigned_by_the_name_that_holds_it() -> None:
     s = small()
     time = s.clock  # noqa: F841
@@ -195,7 +195,7 @@ def scalar_assigned_by_the_name_that_holds_it() -> None:
         time = 3  # noqa: F841  # ERR
 
 
-@mistakes("state is a variable of the machine", "state[...] = ...")
+@mistakes("does not change the variable state of the machine", "state[...] if it has an index")
 def variable_assigned_by_its_name() -> None:
     s = small()
 
@@ -215,7 +215,7 @@ def scalar_added_to_by_its_name() -> None:
         s.clock += 1  # ERR
 
 
-@mistakes("time is a variable of the machine, and this only sets a Python name")
+@mistakes("does not change the variable time of the machine")
 def scalar_subtracted_from_by_its_name() -> None:
     s = small()
     time = s.clock
@@ -227,7 +227,7 @@ def scalar_subtracted_from_by_its_name() -> None:
         time -= 1  # ERR
 
 
-@mistakes("tasks.next cannot be set; a write is tasks[...] = ...")
+@mistakes("tasks.next cannot be set. To change the variable, write tasks[...] = ...")
 def variable_written_with_next() -> None:
     s = small()
 
@@ -237,7 +237,7 @@ def variable_written_with_next() -> None:
         s.tasks.next = 1  # ERR
 
 
-@mistakes("clock.value cannot be set; a write is clock.next = ...")
+@mistakes("clock.value cannot be set. To change the variable, write clock.next = ...")
 def scalar_written_with_another_attribute() -> None:
     s = small()
 
@@ -265,7 +265,7 @@ def name_misspelt() -> None:
         taks[a] = 1  # noqa: F821  # ERR
 
 
-@mistakes("ticks is a variable of the machine, and this only sets a Python name")
+@mistakes("does not change the variable ticks of the machine")
 def scalar_set_from_itself() -> None:
     s = small()
     ticks = s.clock

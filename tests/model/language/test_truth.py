@@ -6,10 +6,9 @@ from model.language import Expr, all_, among, ite, require, sum_
 from tests.helpers.model.mistakes import App, Color, Level, Mistakes, Node, State, check_mistake, small
 
 mistakes = Mistakes()
-NO_TRUTH = "an expression has no truth value while the spec is read"
 
 
-@mistakes("'while' cannot")
+@mistakes("'while' is not supported")
 def while_statement() -> None:
     s = small()
 
@@ -22,7 +21,7 @@ def while_statement() -> None:
 # ---- membership
 
 
-@mistakes("tasks[a] is one value: it has no elements")
+@mistakes("tasks[a] is one value, so it has no elements and takes no index")
 def contained_in_a_value() -> None:
     s = small()
 
@@ -31,7 +30,7 @@ def contained_in_a_value() -> None:
         return all_(1 in s.tasks[a] for a in App)  # ERR
 
 
-@mistakes("tasks[a] is one value: it has no elements")
+@mistakes("tasks[a] is one value, so it has no elements and takes no index")
 def value_iterated() -> None:
     s = small()
 
@@ -41,7 +40,7 @@ def value_iterated() -> None:
             s.clock.next += k
 
 
-@mistakes("tasks[a] is one value: it has no elements")
+@mistakes("tasks[a] is one value, so it has no elements and takes no index")
 def value_indexed_again() -> None:
     s = small()
 
@@ -56,7 +55,7 @@ def value_indexed_again() -> None:
 # ---- forgotten calls and indices
 
 
-@mistakes("total is a function; call it: total(...)")
+@mistakes("total is a function. Call it, as in total(...)")
 def function_compared() -> None:
     s = small()
 
@@ -148,7 +147,7 @@ def function_ordered() -> None:
         return total < 3  # ERR
 
 
-@mistakes("state is compared without its index; write state[...]")
+@mistakes("state is compared without its index. It has a value for each element, so write state[...]")
 def variable_without_index_compared() -> None:
     s = small()
 
@@ -195,7 +194,7 @@ def table_without_index() -> None:
         return s.capacity == 2  # ERR
 
 
-@mistakes("tasks is indexed by elements (tasks[a]), it cannot be iterated")
+@mistakes("a loop cannot go through tasks")
 def variable_iterated() -> None:
     s = small()
 
@@ -204,7 +203,7 @@ def variable_iterated() -> None:
         return sum(s.tasks) <= 3  # ERR
 
 
-@mistakes("expected an expression", "found tasks")
+@mistakes("this needs a number, a boolean or an enum member", "but got tasks")
 def variable_without_index_as_a_value() -> None:
     s = small()
 

@@ -88,7 +88,7 @@ def element_and_int() -> None:
         return all_(a == 0 for a in App)  # ERR
 
 
-@mistakes("expected an expression, an int, a bool or an enum member, found 1.5")
+@mistakes("1.5 is a float, but a spec has only integers")
 def a_float() -> None:
     s = small()
 
@@ -97,7 +97,7 @@ def a_float() -> None:
         return s.clock < 1.5  # ERR
 
 
-@mistakes("found 0.5")
+@mistakes("0.5 is a float")
 def a_float_on_the_left() -> None:
     s = small()
 
@@ -106,7 +106,7 @@ def a_float_on_the_left() -> None:
         return 0.5 * s.clock < 2  # ERR
 
 
-@mistakes("found 'NEW'")
+@mistakes("'NEW' is a string")
 def a_string() -> None:
     s = small()
 
@@ -115,7 +115,7 @@ def a_string() -> None:
         return all_(s.state[a] == "NEW" for a in App)  # ERR
 
 
-@mistakes("found 'NEW'")
+@mistakes("'NEW' is a string")
 def a_string_on_the_left() -> None:
     s = small()
 
@@ -124,7 +124,7 @@ def a_string_on_the_left() -> None:
         return all_("NEW" != s.state[a] for a in App)  # ERR
 
 
-@mistakes("found <class 'tests.helpers.model.mistakes.App'>")
+@mistakes("this needs a number, a boolean or an enum member, but got <class 'tests.helpers.model.mistakes.App'>")
 def a_sort_compared() -> None:
     s = small()
 
@@ -134,7 +134,7 @@ def a_sort_compared() -> None:
         s.tasks[a] = 1
 
 
-@mistakes("'>=' orders integers or elements of an ordered sort, found state[a], which is a State")
+@mistakes("'>=' orders integers or elements of an ordered sort, but got state[a], which is a State")
 def enums_ordered() -> None:
     s = small()
 
@@ -143,7 +143,7 @@ def enums_ordered() -> None:
         return all_(s.state[a] >= State.RUNNING for a in App)  # ERR
 
 
-@mistakes("claim: (a < b) compares elements of App, which is not declared ordered=True")
+@mistakes("in claim, (a < b) compares elements of App, which is not declared ordered=True")
 def unordered_elements_ordered() -> None:
     s = small()
 
@@ -162,7 +162,7 @@ def first_of_an_unordered_sort() -> None:
         s.ready[a] = False
 
 
-@mistakes("first() takes an element of an ordered sort, found tasks[a]")
+@mistakes("first() takes an element of an ordered sort, but got tasks[a]")
 def first_of_a_value() -> None:
     s = small()
 
@@ -172,7 +172,7 @@ def first_of_a_value() -> None:
         s.ready[a] = False
 
 
-@mistakes("first()'s condition takes a boolean, found rank[j], which is an integer")
+@mistakes("first()'s condition takes a boolean, but got rank[j], which is an integer")
 def first_by_a_number() -> None:
     s = small()
 
@@ -182,7 +182,7 @@ def first_by_a_number() -> None:
         s.rank[j] = 0
 
 
-@mistakes("sum_ takes an integer, found ready[a], which is a boolean")
+@mistakes("sum_ takes an integer, but got ready[a], which is a boolean")
 def booleans_summed() -> None:
     s = small()
 
@@ -191,7 +191,7 @@ def booleans_summed() -> None:
         return sum_(s.ready[a] for a in App) <= 3  # ERR
 
 
-@mistakes("count_ takes a boolean, found tasks[a], which is an integer")
+@mistakes("count_ takes a boolean, but got tasks[a], which is an integer")
 def integers_counted() -> None:
     s = small()
 
@@ -200,7 +200,7 @@ def integers_counted() -> None:
         return count_(s.tasks[a] for a in App) <= 3  # ERR
 
 
-@mistakes("any_ takes a boolean, found state[a], which is a State")
+@mistakes("any_ takes a boolean, but got state[a], which is a State")
 def any_of_enums() -> None:
     s = small()
 
@@ -209,7 +209,7 @@ def any_of_enums() -> None:
         return any_(s.state[a] for a in App)  # ERR
 
 
-@mistakes("min_ takes an integer, found state[a], which is a State")
+@mistakes("min_ takes an integer, but got state[a], which is a State")
 def least_enum() -> None:
     s = small()
 
@@ -218,7 +218,7 @@ def least_enum() -> None:
         return min_(s.state[a] for a in App) == State.NEW  # ERR
 
 
-@mistakes("max_ takes an integer, found j, which is an element of Job")
+@mistakes("max_ takes an integer, but got j, which is an element of Job")
 def greatest_element() -> None:
     s = small()
 
@@ -227,7 +227,7 @@ def greatest_element() -> None:
         return max_(j for j in Job) == 1  # ERR
 
 
-@mistakes("'&' takes a boolean, found tasks[a], which is an integer")
+@mistakes("'&' takes a boolean, but got tasks[a], which is an integer")
 def number_in_a_conjunction() -> None:
     s = small()
 
@@ -236,7 +236,7 @@ def number_in_a_conjunction() -> None:
         return all_(s.ready[a] & s.tasks[a] for a in App)  # ERR
 
 
-@mistakes("'|' takes a boolean, found 1, which is an integer")
+@mistakes("'|' takes a boolean, but got 1, which is an integer")
 def precedence_of_or() -> None:
     s = small()
 
@@ -245,7 +245,7 @@ def precedence_of_or() -> None:
         return all_(s.ready[a] | 1 == s.tasks[a] for a in App)  # ERR
 
 
-@mistakes("'~' takes a boolean, found tasks[a], which is an integer")
+@mistakes("'~' takes a boolean, but got tasks[a], which is an integer")
 def number_inverted() -> None:
     s = small()
 
@@ -254,7 +254,7 @@ def number_inverted() -> None:
         return all_(~s.tasks[a] == 0 for a in App)  # ERR
 
 
-@mistakes("'=>' takes a boolean, found clock, which is an integer")
+@mistakes("'=>' takes a boolean, but got clock, which is an integer")
 def implication_of_numbers() -> None:
     s = small()
 
@@ -263,7 +263,7 @@ def implication_of_numbers() -> None:
         return implies(s.clock, s.busy)  # ERR
 
 
-@mistakes("ite's condition takes a boolean, found clock, which is an integer")
+@mistakes("ite's condition takes a boolean, but got clock, which is an integer")
 def number_as_a_condition() -> None:
     s = small()
 
@@ -272,7 +272,7 @@ def number_as_a_condition() -> None:
         return ite(s.clock, True, False)  # ERR
 
 
-@mistakes("ite's branches differ in type: 1 is an integer, False is a boolean")
+@mistakes("the two branches differ in type: 1 is an integer, but False is a boolean")
 def branches_of_two_types() -> None:
     s = small()
 
@@ -299,7 +299,7 @@ def among_of_another_enum() -> None:
         return among(s.mode, Color.RED, State.NEW)  # ERR
 
 
-@mistakes("integers have + - *")
+@mistakes("Integers have + - *")
 def power() -> None:
     s = small()
 
@@ -308,7 +308,7 @@ def power() -> None:
         return s.clock**2 < 5  # ERR
 
 
-@mistakes("'//' divides by a positive constant, found 0")
+@mistakes("'//' divides by a positive constant, but got 0")
 def division_by_zero() -> None:
     s = small()
 
@@ -317,7 +317,7 @@ def division_by_zero() -> None:
         return s.clock // 0 < 5  # ERR
 
 
-@mistakes("'%' divides by a positive constant, found -2")
+@mistakes("'%' divides by a positive constant, but got -2")
 def remainder_of_a_negative() -> None:
     s = small()
 
@@ -326,13 +326,13 @@ def remainder_of_a_negative() -> None:
         return s.clock % -2 < 5  # ERR
 
 
-@mistakes("'//' divides by a positive constant, found clock")
+@mistakes("'//' divides by a positive constant, but got clock")
 def division_by_a_variable_outside_a_body() -> None:
     s = small()
     s.m.clock(unless=s.clock // s.clock < 5)  # ERR
 
 
-@mistakes("tasks holds an integer, found State.NEW, which is a State")
+@mistakes("tasks holds an integer, but this line assigns State.NEW, which is a State")
 def enum_written_to_an_integer() -> None:
     s = small()
 
@@ -341,7 +341,7 @@ def enum_written_to_an_integer() -> None:
         s.tasks[a] = State.NEW  # ERR
 
 
-@mistakes("state holds a State, found 1, which is an integer")
+@mistakes("state holds a State, but this line assigns 1, which is an integer")
 def integer_written_to_an_enum() -> None:
     s = small()
 
@@ -350,7 +350,7 @@ def integer_written_to_an_enum() -> None:
         s.state[a] = 1  # ERR
 
 
-@mistakes("ready holds a boolean, found 1, which is an integer")
+@mistakes("ready holds a boolean, but this line assigns 1, which is an integer")
 def integer_written_to_a_boolean() -> None:
     s = small()
 
@@ -359,7 +359,7 @@ def integer_written_to_a_boolean() -> None:
         s.ready[a] = 1  # ERR
 
 
-@mistakes("clock holds an integer, found True, which is a boolean")
+@mistakes("clock holds an integer, but this line assigns True, which is a boolean")
 def boolean_written_to_an_integer() -> None:
     s = small()
 
@@ -368,7 +368,7 @@ def boolean_written_to_an_integer() -> None:
         s.clock.next = True  # ERR
 
 
-@mistakes("ready: += needs an integer variable")
+@mistakes("+= needs an integer variable, and ready is not one")
 def boolean_added_to() -> None:
     s = small()
 
@@ -377,7 +377,7 @@ def boolean_added_to() -> None:
         s.ready[a] += 1  # ERR
 
 
-@mistakes("an integer must be within -2**40..2**40, not 1099511627777")
+@mistakes("an integer in claim must be within -2**40..2**40, not 1099511627777")
 def enormous_integer() -> None:
     s = small()
 
@@ -386,7 +386,7 @@ def enormous_integer() -> None:
         return s.clock < 2**40 + 1  # ERR
 
 
-@mistakes("claim: the expression is nested too deeply")
+@mistakes("an expression in claim is nested too deeply")
 def sum_of_thousands() -> None:
     s = small()
 
@@ -403,13 +403,13 @@ class Perm(enum.Flag):
     WRITE = enum.auto()
 
 
-@mistakes("Perm is a Flag, whose members combine")
+@mistakes("perm cannot hold Perm, which is a Flag whose members combine")
 def flag_domain() -> None:
     m = Machine("flags")
     m.scalar("perm", Perm, init=Perm.READ)  # ERR
 
 
-@mistakes("choose(): a domain must be bool, an enum class or range(...), not 'RED'")
+@mistakes("the values of choose() must be given as bool, an enum class or range(...), not 'RED'")
 def choice_of_a_string() -> None:
     s = small()
 

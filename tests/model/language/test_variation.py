@@ -199,7 +199,7 @@ def test_the_check_that_an_index_is_defined_follows_a_change():
         (lambda new: new.drop_guard("take", "j"), "2 guards of take match"),
         (lambda new: new.drop_guard("tkae", "used"), "has no action tkae"),
         (lambda new: new.add_guard("take", lambda k: True), "take has no parameter k"),
-        (lambda new: new.add_guard("take", True), "is a function"),
+        (lambda new: new.add_guard("take", True), "must be a function"),
         (lambda new: new.add_guard("take", lambda j: new.state.hold[j] > 0), "nothing named hold"),
         (lambda new: new.add_guard("take", lambda j: new.enabled("give_up", j)), "depend on each other"),
         (lambda new: new.remove("fits", "nothing"), "no action or property nothing"),

@@ -43,8 +43,8 @@ def next_in_an_action() -> Machine:
 @pytest.mark.parametrize(
     ("spec", "told"),
     [
-        (next_in_a_step_property, r"after\(x\) the value after it"),
-        (next_in_an_action, "x.next is assigned, it cannot be read"),
+        (next_in_a_step_property, r"after\(x\) is the value after the step"),
+        (next_in_an_action, "x.next is only for writing"),
     ],
 )
 def test_it_is_an_error_with_its_line(spec: Callable[[], Machine], told: str) -> None:

@@ -13,7 +13,7 @@ LATE = "is read after it was written at line"
 # ---- read after write
 
 
-@mistakes("clock.next is assigned, it cannot be read")
+@mistakes("clock.next is only for writing")
 def next_read_after_write() -> None:
     s = small()
 
@@ -130,7 +130,7 @@ def when_without_with() -> None:
         s.tasks[a] = 0
 
 
-@mistakes("when() takes a boolean, found tasks[a], which is an integer")
+@mistakes("when() takes a boolean, but got tasks[a], which is an integer")
 def when_a_number() -> None:
     s = small()
 
@@ -179,7 +179,7 @@ def choose_in_a_generator() -> None:
         s.clock.next = 1
 
 
-@mistakes("choose(): a range must have step 1 and at least one value, not range(0, 0)")
+@mistakes("the range of choose() must have step 1 and at least one value, not range(0, 0)")
 def choose_from_nothing() -> None:
     s = small()
 
@@ -188,7 +188,7 @@ def choose_from_nothing() -> None:
         s.tasks[a] = choose(range(0))  # ERR
 
 
-@mistakes("choose(): a name must be a Python identifier, not 'how many'")
+@mistakes("the name of a choice must be a Python identifier, not 'how many'")
 def choice_with_a_bad_name() -> None:
     s = small()
 
@@ -197,7 +197,7 @@ def choice_with_a_bad_name() -> None:
         s.tasks[a] = choose(range(3), "how many")  # ERR
 
 
-@mistakes("action act has 3,000,000 instances, more than 1,000,000")
+@mistakes("action act has 3,000,000 combinations of arguments and choices, and the limit is 1,000,000")
 def too_many_instances() -> None:
     s = small()
 

@@ -209,7 +209,7 @@ def test_a_parameter_given_twice(user: str) -> None:
         ("converts", 'return int("many")', "ValueError: invalid literal for int() with base 10: 'many'"),
         ("parses", 'json.loads("{")', "JSONDecodeError: Expecting property name enclosed in double quotes"),
         ("leaves", "raise SystemExit(3)", "SystemExit: 3"),
-        ("misuses", "m.sort(Thing, 0)", "Thing: size must be an integer from 1 to 1000, not 0"),
+        ("misuses", "m.sort(Thing, 0)", "the size of Thing must be an integer from 1 to 1000, not 0"),
     ],
 )
 def test_an_error_in_the_users_function_is_reported_with_its_line(
@@ -222,10 +222,10 @@ def test_an_error_in_the_users_function_is_reported_with_its_line(
 @pytest.mark.parametrize(
     ("function", "said"),
     [
-        ("forgot", "the function returns NoneType, expected a Machine (is 'return m' missing?)"),
-        ("helper", "the function returns int, expected a Machine (is 'return m' missing?)"),
-        ("wants", "wants: parameter x has no default"),
-        ("many", "many: parameter x has no default"),
+        ("forgot", "the function returns NoneType, but a spec must return a Machine. End the function with 'return m'"),
+        ("helper", "the function returns int, but a spec must return a Machine. End the function with 'return m'"),
+        ("wants", "wants: parameter x has no default. Give it one"),
+        ("many", "many: parameter x has no default. Give it one"),
         ("unknown_hint", "unknown_hint: a parameter's annotation cannot be read: name 'Missing' is not defined"),
         ("text", "text: parameter x must be an int, a bool, an enum or a tuple of those, not str"),
         ("fraction", "fraction: parameter x must be an int, a bool, an enum or a tuple of those, not float"),
@@ -236,7 +236,7 @@ def test_a_function_that_is_no_spec_function(user: str, function: str, said: str
 
 
 def test_a_machine_without_content(user: str) -> None:
-    assert message(f"{user}:empty") == "empty: a spec needs at least one variable"
+    assert message(f"{user}:empty").startswith("the spec empty needs at least one variable")
 
 
 @pytest.mark.parametrize(
