@@ -17,7 +17,6 @@ TUTORIAL = (ROOT / "docs" / "specs" / "writing-a-spec.md").read_text(encoding="u
 def spec_with(property_: str, folder: Path) -> Path:
     """The tutorial's spec with one more property, in a file."""
     (text,) = [b.text for b in blocks(TUTORIAL) if isinstance(b, File) and b.name == "my_spec.py"][:1]
-    text = text.replace("from model.language import ", "from model.language import each, weak, ")
     head, end = text.rsplit("    return m\n", 1)
     path = folder / "my_spec.py"
     path.write_text(f"{head}{property_}\n    return m\n{end}", encoding="utf-8")
@@ -26,8 +25,8 @@ def spec_with(property_: str, folder: Path) -> Path:
 
 @pytest.mark.parametrize(("kinds", "outcome"), [("as shown", Outcome.HOLDS), ("finish only", Outcome.VIOLATED)])
 def test_the_property_is_not_vacuous(kinds: str, outcome: Outcome, tmp_path: Path) -> None:
-    (block,) = re.findall(r"^  ```python\n(.*?)^  ```$", TUTORIAL, re.MULTILINE | re.DOTALL)
-    shown = textwrap.indent(textwrap.dedent(block), "    ")
+    (block,) = re.findall(r"^```python\n(.*?)^```$", TUTORIAL, re.MULTILINE | re.DOTALL)
+    shown = textwrap.indent(block, "    ")
     assert "weak(each(start)), " in shown
     if kinds == "finish only":
         shown = shown.replace("weak(each(start)), ", "")

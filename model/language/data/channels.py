@@ -99,7 +99,14 @@ class Channel(NoPythonValue, Handle):
         return self._store.lose_action
 
     def send(self, **fields: Any) -> None:
-        """Send a message with a value for every field. Messages of one action keep their order."""
+        """Send a message. If one action sends several messages, they keep their order.
+
+        Args:
+            fields: A value for every field of the message.
+
+        Example:
+            line.send(job=j, pods=2)
+        """
         use = f"{self._name}.send()"
         current, of = in_action(use), self._store.type
         values = of.check(use, fields)
@@ -109,9 +116,16 @@ class Channel(NoPythonValue, Handle):
         self._store.pending(current, self._over).send(current, values)
 
     def receive(self, **fields: Any) -> Message:
-        """Receive a message with these ``fields``. The action is enabled only if there is one.
+        """Take a message out of the channel, and return it. The action can happen only if there is such a message.
 
-        This is the first message of a FIFO channel, or any with ``Order.ANY``. The result has its other fields.
+        With ``Order.FIFO``, that must be the oldest message. With ``Order.ANY``, gangproof tries each one.
+
+        Args:
+            fields: Values that the message must have. Read its other fields from the result.
+
+        Example:
+            message = line.receive(job=j)
+            free.next -= message.pods
         """
         use = f"{self._name}.receive()"
         current, of = at_top(use), self._store.type
@@ -119,30 +133,64 @@ class Channel(NoPythonValue, Handle):
         return Message(self._name, of, self._store.receive(current, self._over, given))
 
     def length(self) -> Expr:
-        """How many messages it holds."""
+        """Return the number of messages in the channel.
+
+        Example:
+            require(line.length() < 2)
+        """
         self._store.check_reads()
         return self._store.length_now(self._over)
 
     def is_empty(self) -> Expr:
-        """Whether the channel is empty."""
+        """Return whether the channel holds no message.
+
+        Example:
+            require(line.is_empty())
+        """
         return compare("==", self.length(), 0)
 
     def is_full(self) -> Expr:
-        """Whether the channel is full."""
+        """Return whether the channel holds as many messages as its capacity allows.
+
+        Example:
+            require(not line.is_full())
+        """
         return compare("==", self.length(), self._store.capacity)
 
     def count(self, **fields: Any) -> Expr:
-        """How many messages it holds that have these ``fields``."""
+        """Return the number of matching messages in the channel.
+
+        Args:
+            fields: Values that a message must have to count.
+
+        Example:
+            require(line.count(job=j) < 2)
+        """
         given = self._store.type.check(f"{self._name}.count()", fields)
         self._store.check_reads()
         return self._store.count(self._over, given)
 
     def has(self, **fields: Any) -> Expr:
-        """Whether it holds a message with these ``fields``."""
+        """Return whether the channel holds a matching message.
+
+        Args:
+            fields: Values that the message must have.
+
+        Example:
+            require(not line.has(job=j))
+        """
         return compare(">", self.count(**fields), 0)
 
     def consistent(self) -> Expr:
-        """The channel's representation invariant, for use in proofs."""
+        """Return whether the variables that store the channel describe a valid list of messages.
+
+        That is true in every reachable state, but a proof may need to be told so.
+
+        Example:
+            @m.auxiliary
+            def line_is_consistent():
+                return line.consistent()
+        """
         return self._store.consistent(self._over)
 
     if not TYPE_CHECKING:

@@ -46,9 +46,18 @@ class DataDeclarations:
         self, name: str, of: type[S], over: tuple[type[T], type[U]], *, full: bool = False
     ) -> SetFamily[tuple[T, U], S]: ...
     def set(self, name: str, of: Any, over: Any = None, *, full: bool = False) -> Any:
-        """A set of elements of ``of`` (of pairs, for a pair of sorts), or one for each element of ``over``.
+        """Declare a variable that holds a set of elements.
 
-        Empty at the start, or ``full``.
+        In an action or a property, use it like a Python set: ``j in waiting``, ``len(waiting)``, ``for j in waiting``.
+
+        Args:
+            name: The name that answers show.
+            of: The sort of its members, or a pair of sorts for a set of pairs.
+            over: A sort, to have one set for each of its elements, as in ``bound[n]``.
+            full: Whether the set starts with all elements. By default it starts empty.
+
+        Example:
+            bound = m.set("bound", Job, over=Node)
         """
         return declare_set(self._machine, name, of, over, full)
 
@@ -65,36 +74,56 @@ class DataDeclarations:
         self, name: str, sort: type[S], over: tuple[type[T], type[U]], *, init: int | None = None
     ) -> ElementArray[tuple[T, U], S]: ...
     def element(self, name: str, sort: Any, over: Any = None, *, init: int | None = None) -> Any:
-        """A variable that holds an element of ``sort`` or none. It starts as none, or at position ``init``.
+        """Declare a variable that holds one element of a sort, or None.
 
-        Write ``holder.next = j`` or ``holder.next = None``; with ``over``, ``node[p] = n`` or ``node[p] = None``.
+        Write it as ``holder.next = j`` or ``holder.next = None``, and with ``over`` as ``host[j] = n``. You can use its
+        value as an index, as in ``size[holder]``. If an action or a property NAME does that while the value is None,
+        the spec violates ``NAME_is_well_defined``. So test for None first, as in
+        ``require(holder is not None, size[holder] < 3)``.
 
-        Positions count from 0, and -1 is the last. The value can index variables, constants and sets: ``load[holder]``.
-        An action or property NAME that does so gets the property ``NAME_is_well_defined``, which is violated if the
-        index is none where it is evaluated. Conditions are evaluated from left to right,
-        so write ``require(holder is not None, load[holder] < 3)``.
+        Args:
+            name: The name that answers show.
+            sort: The sort of its values.
+            over: A sort, to have one value for each of its elements.
+            init: The position of the initial element, where 0 is the first and -1 the last. By default it starts as
+                None.
+
+        Example:
+            host = m.element("host", Node, over=Job)
         """
         return declare_element(self._machine, name, sort, over, init=init)
 
     def mapping[T, S: Sort](
         self, name: str, index: type[T], sort: type[S], values: Sequence[int | str]
     ) -> FixedMapping[T, S]:
-        """A fixed element of ``sort`` for each element of ``index``, given by its name or its position from 0.
+        """Assign to each element of one sort a fixed element of another, such as the queue of each job.
 
-            queue_of = m.mapping("queue_of", Job, Queue, [0, 0, 1])
+        Compare the result, as in ``home[j] == n``, or use it as an index, as in ``load[home[j]] += 1``.
 
-        Compare a value, as in ``queue_of[j] == q``, or index with it, as in ``used[queue_of[j]] += 1``.
+        Args:
+            name: The name that answers show.
+            index: The sort whose elements get a value.
+            sort: The sort of the values.
+            values: For each element of ``index``, the name of its value, or its position counted from 0.
+
+        Example:
+            home = m.mapping("home", Job, Node, [0, 1])
         """
         return FixedMapping(self._machine, name, index, sort, values)
 
     def named_element[S: Sort](self, name: str, sort: type[S], which: int | str | None = None) -> NamedElement[S]:
-        """One fixed element of ``sort``. ``which`` is its name or its position from 0, and by default ``name``.
+        """Give a name to one fixed element of a sort, such as the root of a tree of queues.
 
-            gpu = m.named_element("gpu", Resource)
-            root = m.named_element("root", Queue, 0)
+        Compare the result, as in ``n == head``, or use it as an index, as in ``pods[j, head]``. ``check --symmetry``
+        exchanges only the other elements of the sort.
 
-        Compare it, as in ``q == root``, or index with it, as in ``request[j, gpu]``. Symmetry reduction exchanges only
-        the other elements.
+        Args:
+            name: The name that answers show.
+            sort: The sort.
+            which: The element's own name, or its position counted from 0. The default is ``name``.
+
+        Example:
+            head = m.named_element("head", Node, 0)
         """
         return declare_named_element(self._machine, name, sort, which)
 
@@ -103,13 +132,33 @@ class DataDeclarations:
     @overload
     def queue[S: Sort, T](self, name: str, of: type[S], over: type[T]) -> QueueFamily[T, S]: ...
     def queue(self, name: str, of: Any, over: Any = None) -> Any:
-        """A queue of distinct elements of ``of``, or one for each element of ``over``. It starts empty."""
+        """Declare a variable that holds distinct elements in the order of their arrival. It starts empty.
+
+        In an action or a property, read it like a Python list: ``j in pending``, ``len(pending)``,
+        ``for j in pending``.
+
+        Args:
+            name: The name that answers show.
+            of: The sort of its members.
+            over: A sort, to have one queue for each of its elements.
+
+        Example:
+            backlog = m.queue("backlog", Job, over=Node)
+        """
         return declare_queue(self._machine, name, of, over)
 
     def record(self, name: str, index: Any, fields: RecordType, init: Mapping[str, Any]) -> Record:
-        """A group of variables over ``index`` (a sort, several, or None), one for each of the ``fields``.
+        """Declare a group of variables that a run shows as one value. Index a field as in ``driver.retries[j]``.
 
-        ``init`` has the initial values of all fields but those over sorts, which hold none.
+        Args:
+            name: The name that answers show.
+            index: A sort or a tuple of sorts, to have one record for each element. Give None for a single record.
+            fields: The fields, from ``record(...)``.
+            init: The initial value of each field, by its name. Leave out the fields that hold an element, which start
+                as None.
+
+        Example:
+            driver = m.record("driver", Job, record(retries=range(3), node=Node), init={"retries": 0})
         """
         return Record(self._machine, name, index, record_type(name, fields), init)
 
@@ -164,7 +213,23 @@ class DataDeclarations:
         duplicates: bool = False,
         lossy: bool = False,
     ) -> Any:
-        """A channel of at most ``capacity`` messages, or one for each element of ``over``; see `data.channels`."""
+        """Declare a channel, which holds messages from the step that sends them until the step that receives them.
+
+        Args:
+            name: The name that answers show.
+            message: The fields of a message, from ``record(...)``.
+            capacity: The greatest number of messages that the channel holds.
+            order: ``Order.FIFO`` if messages arrive in the order of sending, and ``Order.ANY`` if they can overtake
+                each other.
+            over: A sort, to have one channel for each of its elements.
+            blocking: Whether an action that sends waits while the channel is full. By default, sending into a full
+                channel violates ``values_in_range``.
+            duplicates: Whether a received message may stay in the channel, and be received again.
+            lossy: Whether messages can get lost. This adds the action ``lose_NAME``.
+
+        Example:
+            inbox = m.channel("inbox", record(job=Job), capacity=2, order=Order.ANY, over=Node, lossy=True)
+        """
         found = declare_channel(
             self._machine,
             name,
@@ -188,20 +253,35 @@ class DataDeclarations:
         self, name: str, index: tuple[type[T], type[U]], *, most: int, urgent: bool = True
     ) -> Timer[T | U]: ...
     def timer(self, name: str, index: Any = None, *, most: int, urgent: bool = True) -> Timer[Any]:
-        """A timer of at most ``most`` units, or one for each element of ``index``. It needs a `clock`.
+        """Declare a timer, which is off, counts down, or has expired. Each timer needs a clock from ``m.clock``.
 
-        An ``urgent`` timer that has expired stops its clock until an action turns it off or restarts it, so what is due
-        happens on time. With ``urgent=False`` the clock goes on, and what is due may happen any time later.
+        Args:
+            name: The name that answers show.
+            index: A sort, to have one timer for each of its elements.
+            most: The greatest number of time units with which the timer can start.
+            urgent: Whether an expired timer stops its clock until an action turns it off or restarts it, so that the
+                timeout is handled on time. With ``urgent=False``, the timeout may be handled any time later.
+
+        Example:
+            lease = m.timer("lease", Job, most=3)
+            m.clock(lease)
         """
         return Timer(self._machine, name, index, most, urgent)
 
     def clock(
         self, *timers: Timer[Any], name: str = "tick", unless: Operand | Callable[[], Operand] | None = None
     ) -> Callable[[], None]:
-        """Declare the action ``name``, which advances ``timers`` by one unit while any of them runs.
+        """Declare and return an action that lets one unit of time pass. It can happen while any of its timers runs.
 
-        ``unless`` is a condition, or a function that returns one. No time passes while it holds, as with
-        ``unless=m.enabled(schedule)`` for a step that is quick. The result is the action, for use in ``weak(tick)``.
+        Args:
+            timers: The timers that count down.
+            name: The name of the action.
+            unless: A function that returns a condition, or the condition itself. No time passes while it is true. Use
+                it to say that a step is quick.
+
+        Example:
+            lease = m.timer("lease", Job, most=3)
+            tick = m.clock(lease, unless=lambda: m.enabled(start))
         """
         return cast("Callable[[], None]", declare_clock(self._machine, timers, name, unless))
 

@@ -63,7 +63,14 @@ class ElementValue[S: Sort](ComputedElement[S], ReadOnly):
         self._stage = STAGE.get()
 
     def is_(self, element: S) -> Expr:
-        """Whether it is ``element``."""
+        """Return whether the variable holds this element, as ``==`` does.
+
+        Args:
+            element: The element.
+
+        Example:
+            require(holder.is_(j))
+        """
         return self._holds(element_of(self._name, self._sort, element))
 
     def consistent(self) -> Expr:

@@ -58,36 +58,76 @@ class ElementQueue[S: Sort](Derived):
     _stage: Stage | None
 
     def append(self, element: S | ComputedElement[S]) -> None:
-        """Put ``element`` at the back. If it is queued already, it moves there."""
+        """Put an element at the back of the queue. If it is already queued, it moves to the back.
+
+        Args:
+            element: The element.
+
+        Example:
+            pending.append(j)
+        """
         self._change(element, is_append=True)
 
     def remove(self, element: S | ComputedElement[S]) -> None:
-        """Take ``element`` out, if it is queued. Those behind it move up."""
+        """Take an element out of the queue, if it is there. The elements behind it move up.
+
+        Args:
+            element: The element.
+
+        Example:
+            pending.remove(j)
+        """
         self._change(element, is_append=False)
 
     def contains(self, element: S | ComputedElement[S]) -> Expr:
-        """Whether ``element`` is queued."""
+        """Return whether an element is in the queue, as ``in`` does.
+
+        Args:
+            element: The element.
+
+        Example:
+            require(pending.contains(j))
+        """
         selection, (*over, one) = self._read("contains", element)
         return selection.read(before(self._variable, (*over, one, one)))
 
     def position(self, element: S | ComputedElement[S]) -> Expr:
-        """How many elements are ahead of ``element``: 0 for the head, and the length if it is not queued."""
+        """Return how many elements are ahead of this one. For an element that is not queued, that is all of them.
+
+        Args:
+            element: The element.
+
+        Example:
+            require(pending.position(j) < 2)
+        """
         selection, (*over, one) = self._read("position", element)
         (other,), cell = fresh(self._variable.sorts[-1:]), self._variable
         is_ahead = before(cell, (*over, other, other)) & ~before(cell, (*over, one, other))
         return selection.read(Quantified("count", (other,), is_ahead))
 
     def head(self) -> ComputedElement[S]:
-        """The element at the front, or none."""
+        """Return the element at the front of the queue, or None if the queue is empty.
+
+        Example:
+            require(pending.head() == j)
+        """
         return _Head(f"{self.name}.head()", self._variable, *self._read("head"))
 
     def length(self) -> Expr:
-        """How many elements are queued."""
+        """Return the number of elements in the queue, as ``len`` does.
+
+        Example:
+            require(pending.length() < 2)
+        """
         selection, over = self._read("length")
         return selection.read(_length(self._variable, over))
 
     def is_empty(self) -> Expr:
-        """Whether no element is queued."""
+        """Return whether the queue has no elements.
+
+        Example:
+            require(pending.is_empty())
+        """
         return self.length() == 0
 
     def _select(self, method: str, *element: object) -> tuple[Selection, Indices]:

@@ -84,7 +84,14 @@ def _is_outside(value: object, expr: Expr, domain: range) -> bool:
 
 
 def record(**fields: Any) -> RecordType:
-    """A record type: each field has a domain (``bool``, an enum, a ``range``) or holds an element of a sort."""
+    """Describe the fields of a record or a message.
+
+    Args:
+        fields: For each field, the values that it can hold: ``bool``, an enum class, a ``range`` or a sort.
+
+    Example:
+        request = record(job=Job, pods=range(4), is_urgent=bool)
+    """
     if not fields:
         raise SpecError("record() takes at least one field, as in record(size=range(4))", where())
     for name, domain in fields.items():
@@ -142,7 +149,15 @@ class Record(Derived):
         return found
 
     def assign(self, *index: Any, **values: Any) -> None:
-        """Writes some fields at once: ``pod.assign(p, phase=Phase.BOUND, node=n)``."""
+        """Write several fields of a record at once.
+
+        Args:
+            index: The elements that select the record. A single record takes none.
+            values: The new value of each field to write.
+
+        Example:
+            pod.assign(j, is_bound=True, node=n)
+        """
         if not values:
             raise SpecError(f"{self.name}.assign() needs at least one field, written as FIELD=VALUE", where())
         for field, value in values.items():

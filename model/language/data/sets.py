@@ -69,17 +69,32 @@ class SetValue[T](NoPythonValue):
         return self._name
 
     def contains(self, element: T | ComputedElement[T]) -> Expr:
-        """Whether ``element`` is in the set."""
+        """Return whether an element is in the set, as ``in`` does.
+
+        Args:
+            element: The element.
+
+        Example:
+            require(waiting.contains(j))
+        """
         selection = Selection(element)
         return selection.read(self._holds(elements_of(f"{self._name}.contains()", self._sorts, selection.indices)))
 
     def size(self) -> Expr:
-        """How many elements it has."""
+        """Return the number of elements in the set, as ``len`` does.
+
+        Example:
+            require(waiting.size() < 2)
+        """
         symbols = fresh(self._sorts)
         return quantified("count", symbols, self._holds(symbols))
 
     def is_empty(self) -> Expr:
-        """Whether the set is empty."""
+        """Return whether the set has no elements.
+
+        Example:
+            require(waiting.is_empty())
+        """
         symbols = fresh(self._sorts)
         return quantified("all", symbols, negation(self._holds(symbols)))
 
@@ -186,20 +201,45 @@ class BoundedSet[T](SetValue[T], Handle):
             self._variable._write((*self._over, *symbols), value)
 
     def add(self, element: T | ComputedElement[T]) -> None:
-        """Add ``element``."""
+        """Add an element to the set.
+
+        Args:
+            element: The element.
+
+        Example:
+            waiting.add(j)
+        """
         self._write(element, "add", True)
 
     def discard(self, element: T | ComputedElement[T]) -> None:
-        """Remove ``element``."""
+        """Remove an element from the set, if it is there.
+
+        Args:
+            element: The element.
+
+        Example:
+            waiting.discard(j)
+        """
         self._write(element, "discard", False)
 
     def assign(self, value: SetValue[T]) -> None:
-        """Replace the set by ``value``."""
+        """Replace the contents of the set.
+
+        Args:
+            value: Another set of the same sort.
+
+        Example:
+            waiting.assign(choose_subset(Job))
+        """
         symbols = fresh(self._sorts)
         self._assign("assign", symbols, self._other(value, "assign()")._holds(symbols))
 
     def clear(self) -> None:
-        """The set is empty after the step."""
+        """Remove all elements from the set.
+
+        Example:
+            waiting.clear()
+        """
         self._assign("clear", fresh(self._sorts), Const(False))
 
     def _assign(self, use: str, symbols: Indices, value: Expr) -> None:

@@ -20,10 +20,18 @@ if TYPE_CHECKING:
 
 
 def choose_subset[S: Sort](sort: type[S], name: str = "subset") -> SetValue[S]:
-    """Any subset of ``sort``, including the empty one. The action has an instance for each.
+    """Return any subset of a sort, which may be empty. gangproof tries every subset.
 
-    Narrow it with a guard, such as ``require(quorum <= alive, quorum.size() >= 2)``. A trace shows one boolean for each
-    element. Symmetry reduction does not exchange the elements of ``sort``, and proofs cover one size of it.
+    A run shows one boolean for each element. ``check --symmetry`` does not exchange the elements of this sort, and a
+    proof covers only one size of it.
+
+    Args:
+        sort: The sort.
+        name: The name under which a run shows the subset.
+
+    Example:
+        victims = choose_subset(Job, "victims")
+        require(len(victims) >= 1, j not in victims)
     """
     machine = recording("choose_subset()", Kind.ACTION).machine
     if machine is None or not is_sort(sort) or sort not in machine.sorts:

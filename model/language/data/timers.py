@@ -81,28 +81,62 @@ class Timer[I](Derived):
     # ---- conditions
 
     def running(self, *elements: I) -> Expr:
-        """Whether it is started, and has units left."""
+        """Return whether the timer has started and has time left.
+
+        Args:
+            elements: The elements that select the timer, if it has an index.
+
+        Example:
+            require(timeout.running(j))
+        """
         return compare(">", read(self.variable, self._indices(elements, "running")), EXPIRED)
 
     def expired(self, *elements: I) -> Expr:
-        """Whether it has expired and is not yet turned off."""
+        """Return whether the timer has expired and has not been turned off yet.
+
+        Args:
+            elements: The elements that select the timer, if it has an index.
+
+        Example:
+            require(not timeout.expired(j))
+        """
         return compare("==", read(self.variable, self._indices(elements, "expired")), EXPIRED)
 
     def off(self, *elements: I) -> Expr:
-        """Whether it is neither running nor expired."""
+        """Return whether the timer is neither running nor expired.
+
+        Args:
+            elements: The elements that select the timer, if it has an index.
+
+        Example:
+            require(timeout.off(j))
+        """
         return compare("==", read(self.variable, self._indices(elements, "off")), OFF)
 
     def left(self, *elements: I) -> Expr:
-        """The units left, or 0 if it is not running."""
+        """Return the units of time that are left, or 0 if the timer is not running.
+
+        Args:
+            elements: The elements that select the timer, if it has an index.
+
+        Example:
+            require(timeout.left(j) >= 2)
+        """
         value = read(self.variable, self._indices(elements, "left"))
         return ite(compare(">", value, EXPIRED), value, 0)
 
     # ---- in an action
 
     def start(self, *elements: I, units: Operand | None = None) -> None:
-        """Start or restart the timer with ``units``, by default ``most``. With 0 it expires at once.
+        """Start or restart the timer.
 
-        A value outside 0 to ``most`` is a violation.
+        Args:
+            elements: The elements that select the timer, if it has an index.
+            units: The time until it expires, by default the timer's ``most``. With 0 it expires at once. A value
+                outside 0 to ``most`` is a violation.
+
+        Example:
+            timeout.start(j, units=2)
         """
         indices = self._indices(elements, "start")
         given: Any = self.most if units is None else units
@@ -116,11 +150,26 @@ class Timer[I](Derived):
         self.variable._write(indices, value)
 
     def stop(self, *elements: I) -> None:
-        """Turn the timer off."""
+        """Turn the timer off.
+
+        Args:
+            elements: The elements that select the timer, if it has an index.
+
+        Example:
+            timeout.stop(j)
+        """
         self.variable._write(self._indices(elements, "stop"), OFF)
 
     def expire(self, *elements: I) -> None:
-        """Require that the timer has expired, and turn it off."""
+        """Handle a timeout. The action can happen only if the timer has expired, and it turns the timer off.
+
+        Args:
+            elements: The elements that select the timer, if it has an index.
+
+        Example:
+            timeout.expire(j)
+            phase[j] = Phase.DONE
+        """
         current = at_top(f"{self.name}.expire()")
         current.guards.append(Guard(self.expired(*elements), where()))
         self.stop(*elements)

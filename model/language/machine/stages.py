@@ -48,22 +48,28 @@ def in_order[S: Sort, T: Sort](outer: type[S], inner: type[T], /) -> Iterable[tu
 @overload
 def in_order(*domains: type[Sort] | range) -> Iterable[Any]: ...
 def in_order(*domains: Any, key: Any = None, where: Any = None) -> Iterable[Any]:
-    """A loop over an ordered sort, a range or a queue. Each pass, and what follows the loop, sees all earlier writes.
+    """Loop over elements so that each pass sees the writes of the earlier passes. This is the core's ``for``.
 
-        for j in in_order(Job, key=lambda j: -priority[j]):
-            with when(waiting[j] & (size[j] <= free)):
-                free.next -= size[j]
-                waiting[j] = False
-
-    ``key`` and ``where`` are as for `argmin`. The elements and their order are fixed when the loop starts, and ties
-    keep the order of the sort or queue. ``reversed(in_order(...))`` takes the same elements from last to first.
-    ``in_order(Job, Node)`` takes all pairs. Loops nest, up to 1,000 passes.
-    A loop, ``then()`` and ``local()`` may stand inside ``when``. For a key that changes in the cycle, as in DRF,
-    loop over ``range(n)``, pick ``j = let(argmin(...))`` in each pass, and write under ``when(~j.is_none())``.
+    The elements and their order are fixed when the loop starts. ``reversed(in_order(...))`` takes them from last to
+    first. Loops can nest, up to 1,000 passes in all, and can stand inside ``when``. If the key changes from pass to
+    pass, as in DRF, loop over ``range(n)``, pick ``j = let(argmin(...))`` in each pass, and write under
+    ``when(~j.is_none())``.
 
     The action is still one step, and only its final values must be in range. Within a pass, all writes happen at once.
-    Guards and choices come before or after the loop. If an index is none in the loop, the step sets the variable
-    ``ACTION_used_none``, which violates ``ACTION_is_well_defined``. Proofs for any size do not support such loops.
+    Guards and choices must come before or after the loop. If an index is None in the loop, the step sets the variable
+    ``ACTION_used_none``, which violates ``ACTION_is_well_defined``. A proof covers such a loop only at fixed sizes.
+
+    Args:
+        domains: An ordered sort, a range or a queue. With several sorts or ranges, the loop takes all combinations.
+        key: A function from an element to the key by which the loop sorts, as for ``is_argmin``. Ties keep the order of
+            the sort or the queue.
+        where: A function that says which elements the loop takes.
+
+    Example:
+        for k in in_order(Job, key=lambda k: -size[k]):
+            with when((phase[k] == Phase.WAITING) & (size[k] <= free)):
+                free.next -= size[k]
+                phase[k] = Phase.RUNNING
     """
     frame = sys._getframe(1)
     sequential("in_order()")
@@ -122,16 +128,17 @@ def _loop(frame: FrameType, domains: tuple[Any, ...], key: Any, is_taken: Any, *
 
 
 def then() -> None:
-    """The statements after it see the writes before it, and may write the same cells again. It is still one step.
+    """Let the following statements see the writes so far, and write the same variables again. It is still one step.
 
-        free.next += size[victim]
+    If a guard after ``then()`` or after a loop is false, the action cannot happen, and none of its writes take effect.
+    If such a guard reads a value with two conflicting writes, the guard is ignored, and the step violates
+    ``one_write_per_cell``.
+
+    Example:
+        free.next += 1
         then()
         require(size[j] <= free)
         free.next -= size[j]
-
-    If a guard after ``then()`` or after a loop is false, the action is disabled, and none of its writes happen.
-    A guard has no value if it depends on a variable with two conflicting writes. Such a guard
-    disables nothing, and the step violates ``one_write_per_cell``.
     """
     current = sequential("then()")
     begin_stage(current, sys._getframe(1), current.stage)

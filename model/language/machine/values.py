@@ -72,10 +72,18 @@ def let[I](value: Variable[I]) -> Cells[I, Expr]: ...
 @overload
 def let[I, S: Sort](value: ElementArray[I, S]) -> Cells[I, ComputedElement[S]]: ...
 def let(value: Any) -> Any:
-    """The value at this point, which later writes do not change: ``before = let(free)``.
+    """Return the value at this point of the action, which later writes do not change.
 
-    It takes an expression, a share, an element, a set or a whole variable. The value is computed once, however often
-    it is used, and listings, explanations and exports refer to an expression by its name.
+    gangproof computes the value once, and listings, explanations and exports refer to it by the name that you give it.
+
+    Args:
+        value: An expression, a share, an element, a set or a whole variable.
+
+    Example:
+        before = let(free)
+        free.next = 0
+        then()
+        require(size[j] <= before)
     """
     name = _assigned_name(sys._getframe(1)) or "value"
     if isinstance(value, Share):
@@ -114,17 +122,19 @@ def local[S: Sort](init: Operand, *, over: type[S]) -> Variable[S]: ...
 @overload
 def local(init: Operand, *, over: tuple[type[Sort], ...]) -> Variable[Any]: ...
 def local(init: Operand, *, over: Any = None) -> Any:
-    """A variable that lasts for one step and is not part of the state, such as a running total.
+    """Return a variable that lasts for one step and is not part of the state, such as a running total.
 
-        placed = local(0)
-        for p in in_order(Pod):
-            with when(size[p] <= free):
-                free.next -= size[p]
-                placed.next += 1
-        require(placed >= minimum)
+    As after ``then()``, the following statements see all writes so far.
 
-    It holds an integer, a boolean or an enum member, like ``init``. With ``over=Job`` it has a cell for each job. As
-    after `then`, the statements that follow see all writes so far.
+    Args:
+        init: The initial value, which is an integer, a boolean or an enum member.
+        over: A sort, to have one value for each of its elements.
+
+    Example:
+        needed = local(0)
+        for k in in_order(Job):
+            needed.next += size[k]
+        require(needed <= free)
     """
     current, frame, value = sequential("local()"), sys._getframe(1), lift(init)
     if isinstance(value.type, SortType):

@@ -231,7 +231,16 @@ def read_here(expr: Expr) -> Expr:
 
 
 def ite(condition: Operand, then: Operand, otherwise: Operand) -> Expr:
-    """``then`` if ``condition`` else ``otherwise``, as an expression."""
+    """Return one of two values. This is the core's ``then if condition else otherwise``.
+
+    Args:
+        condition: The condition.
+        then: The value where the condition is true.
+        otherwise: The value where it is false, which must have the same type.
+
+    Example:
+        free.next += ite(phase[j] == Phase.RUNNING, size[j], 0)
+    """
     test = boolean(condition, "ite's condition")
     if_true = lift(then)
     if_false = lift(otherwise)
@@ -244,12 +253,31 @@ def ite(condition: Operand, then: Operand, otherwise: Operand) -> Expr:
 
 
 def implies(premise: Operand, conclusion: Operand) -> Expr:
-    """Where ``premise`` holds, ``conclusion`` does. A property whose premise never holds is reported as vacuous."""
+    """Return whether ``conclusion`` is true wherever ``premise`` is true.
+
+    In a property, it differs from ``not premise or conclusion`` in one way. If the premise is never true, the property
+    has tested nothing, and ``check`` answers VACUOUS.
+
+    Args:
+        premise: The condition under which the claim applies.
+        conclusion: What must be true then.
+
+    Example:
+        require(implies(phase[j] is Phase.WAITING, fits(j)))
+    """
     return logic("=>", premise, conclusion)
 
 
 def among(value: Expr, *options: Operand) -> Expr:
-    """Whether ``value`` equals one of ``options``. It is the core's ``in``."""
+    """Return whether a value equals one of several options. This is the core's ``in``.
+
+    Args:
+        value: The value to test.
+        options: The values to compare it with.
+
+    Example:
+        require(among(phase[j], Phase.WAITING, Phase.RUNNING))
+    """
     if not options:
         raise SpecError("among() takes at least one option", where())
     result = compare("==", value, options[0])

@@ -72,24 +72,55 @@ class Fairness:
 
 
 def weak(action: Callable[..., Any] | Action | Each, *others: Callable[..., Any] | Action | Each) -> Fairness:
-    """An action that stays enabled is eventually taken.
+    """Assume that an action happens in the end if it stays possible without a break.
 
-    Several actions form a group, like a disjunction in TLA+: if at every moment one of them is enabled, one of them is
-    eventually taken. ``weak(each(enter), each(leave))`` assumes this for each process. The actions' parameters are
-    paired by name or, if their names differ, in the order of declaration.
+    Use weak fairness for an event that nothing can prevent, such as the end of a running job.
+
+    Args:
+        action: An action's function, or ``each(action)``.
+        others: More actions, which form a group with the first. If some action of the group is possible at every
+            moment, one of them happens in the end. With ``each``, gangproof pairs their parameters by name or, if the
+            names differ, by position.
+
+    Example:
+        @m.eventually(fairness=[weak(start, finish)])
+        def the_work_ends():
+            return all(phase[j] is Phase.DONE for j in Job)
     """
     return _fairness("weak()", False, (action, *others))
 
 
 def strong(action: Callable[..., Any] | Action | Each, *others: Callable[..., Any] | Action | Each) -> Fairness:
-    """An action that is enabled infinitely often is taken infinitely often. Groups work as for ``weak``."""
+    """Assume that an action happens again and again if it becomes possible again and again.
+
+    Use strong fairness for an event that others can block in between, such as taking a free slot.
+
+    Args:
+        action: An action's function, or ``each(action)``.
+        others: More actions, which form a group with the first, as for ``weak``.
+
+    Example:
+        @m.eventually(fairness=[strong(each(start)), weak(finish)])
+        def no_job_starves(j: Job):
+            return phase[j] is Phase.RUNNING
+    """
     return _fairness("strong()", True, (action, *others))
 
 
 def each(action: Callable[..., Any] | Action, *parameters: str) -> Each:
-    """Apply fairness to each combination of the action's arguments, or only of those named in ``parameters``.
+    """Apply fairness to each element separately.
 
-    Fairness never applies to the outcomes of a ``choose()``.
+    ``weak(finish)`` assumes only that some job finishes, whereas ``weak(each(finish))`` assumes it of every job.
+    Fairness never applies to the outcome of a ``choose``, so an attempt that may fail can fail every time.
+
+    Args:
+        action: An action's function.
+        parameters: The names of the action's parameters that are treated separately. By default all are.
+
+    Example:
+        @m.leads_to(fairness=[weak(each(finish, "j"))])
+        def running_jobs_end(j: Job):
+            return phase[j] is Phase.RUNNING, phase[j] is Phase.DONE
     """
     found = _declared("each()", action)
     if not found.parameters:

@@ -44,7 +44,11 @@ class ComputedElement[S](NoPythonValue, ABC):
         return self._name
 
     def is_none(self) -> Expr:
-        """Whether it is none."""
+        """Return whether the value is None, as ``is None`` does.
+
+        Example:
+            require(holder.is_none())
+        """
         symbol = bound_symbol(self._sort)
         return Quantified("all", (symbol,), ~self._holds(symbol))
 

@@ -31,9 +31,17 @@ WRAPPERS: Final[dict[tuple[Path, str], Callable[[Any], Any]]] = {}
 
 
 def checked_parameters[**P, R](spec: Callable[P, R]) -> Callable[P, R]:
-    """Make a direct call of a spec function accept the texts of the command line, and reject values of other types.
+    """Make a direct call of a spec function check its arguments, as gangproof's commands do.
 
-    The commands and the functions of ``gangproof`` do this for every spec. Raises ValueError.
+    The decorated function accepts the strings of the command line, such as ``"2,3"`` for a tuple, and raises ValueError
+    for a value of another type. You need this decorator only if your own code calls the spec function.
+
+    Args:
+        spec: The spec function.
+
+    Example:
+        @checked_parameters
+        def pool(size: tuple[int, ...] = (1, 2)) -> Machine: ...
     """
 
     @functools.wraps(spec)

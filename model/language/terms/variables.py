@@ -47,7 +47,16 @@ class OneOf:
 
 
 def one_of(*values: Value) -> OneOf:
-    """Any of ``values`` at the start; each cell chooses on its own. Narrow it down with ``@m.initially``."""
+    """Let a variable start with any of several values. gangproof checks the runs from each of them.
+
+    Each element chooses its value independently. To rule out some combinations, add an ``@m.initially`` condition.
+
+    Args:
+        values: The possible initial values.
+
+    Example:
+        healthy = m.variable("healthy", Node, bool, init=one_of(True, False))
+    """
     if not values:
         raise SpecError("one_of() takes at least one value", where())
     return OneOf(values)

@@ -17,10 +17,23 @@ class _Proposal(NamedTuple):
 
 
 def combine(base: Machine, *variations: Callable[[Machine], Machine]) -> Variation:
-    """Return ``base`` with the changes of all ``variations``. Each is a function from a machine to a variation of it.
+    """Return a machine that has the changes of several variations together.
 
-    Raises SpecError, with both names, if two of them replace the same guard, write, helper, action or property, or if
-    one replaces what the other edits.
+    If two variations replace the same guard, write, helper, action or property, or if one replaces what the other
+    edits, ``combine`` raises a SpecError that names both.
+
+    Args:
+        base: The machine to change.
+        variations: Functions, each of which takes a machine and returns a variation of it.
+
+    Example:
+        def leaks(base):
+            return gangproof.vary(base).drop_write("finish", "free")
+
+        def overcommits(base):
+            return gangproof.vary(base).drop_guard("start", "has_room")
+
+        both = combine(m, leaks, overcommits)
     """
     proposals = [_proposal(base, function) for function in variations]
     for first, second in itertools.combinations(proposals, 2):

@@ -8,15 +8,29 @@ from model.language.terms.tracing import OPEN
 
 
 def successor[S: Sort](element: S | ComputedElement[S], *, wrap: bool = False) -> ComputedElement[S]:
-    """The next element of an ordered sort. After the last comes none or, with ``wrap``, the first.
+    """Return the next element of an ordered sort. You can compare the result, assign it, or use it as an index.
 
-    Compare it with ``==``, use it as an index, or assign it: ``token.next = successor(token, wrap=True)``.
+    Args:
+        element: An element of an ordered sort.
+        wrap: Whether the first element comes after the last. Otherwise the result for the last element is None.
+
+    Example:
+        require(phase[successor(j, wrap=True)] is Phase.WAITING)
     """
     return _Adjacent(element, forward=True, wrap=wrap)
 
 
 def predecessor[S: Sort](element: S | ComputedElement[S], *, wrap: bool = False) -> ComputedElement[S]:
-    """The previous element of an ordered sort. Before the first comes none or, with ``wrap``, the last."""
+    """Return the previous element of an ordered sort. You can compare the result, assign it, or use it as an index.
+
+    Args:
+        element: An element of an ordered sort.
+        wrap: Whether the last element comes before the first. Otherwise the result for the first element is None.
+
+    Example:
+        before = predecessor(j)
+        require(before is None or phase[before] is not Phase.WAITING)
+    """
     return _Adjacent(element, forward=False, wrap=wrap)
 
 

@@ -102,40 +102,92 @@ def _fold(kind: str, cases: tuple[Expr, ...]) -> Expr:
 
 @_of_one_generator
 def sum_(values: Iterable[Operand]) -> Expr:
-    """The sum over all elements."""
+    """Return the sum of a value over all elements. This is the core's ``sum`` of integers.
+
+    Args:
+        values: A generator of integers.
+
+    Example:
+        require(sum_(size[k] for k in Job) <= free)
+    """
     return _close("sum", values, integer)
 
 
 @_of_one_generator
 def count_(conditions: Iterable[Operand]) -> Expr:
-    """For how many elements the condition holds."""
+    """Return the number of elements for which a condition is true. This is the core's ``sum`` of conditions.
+
+    Args:
+        conditions: A generator of conditions.
+
+    Example:
+        require(count_(phase[k] == Phase.RUNNING for k in Job) < 2)
+    """
     return _close("count", conditions, boolean)
 
 
 @_of_one_generator
 def all_(conditions: Iterable[Operand]) -> Expr:
-    """Whether the condition holds for every element."""
+    """Return whether a condition is true for every element. This is the core's ``all``.
+
+    Args:
+        conditions: A generator of conditions.
+
+    Example:
+        require(all_(phase[k] != Phase.RUNNING for k in Job))
+    """
     return _close("all", conditions, boolean)
 
 
 @_of_one_generator
 def any_(conditions: Iterable[Operand]) -> Expr:
-    """Whether the condition holds for some element."""
+    """Return whether a condition is true for some element. This is the core's ``any``.
+
+    Args:
+        conditions: A generator of conditions.
+
+    Example:
+        require(any_(phase[k] == Phase.DONE for k in Job))
+    """
     return _close("any", conditions, boolean)
 
 
 def min_(values: Iterable[Operand] | Operand, *others: Operand) -> Expr:
-    """The least value over all elements, or of several values: ``min_(a, b)``."""
+    """Return the least of some integers. This is the core's ``min``.
+
+    Args:
+        values: A generator of integers, or the first of several integers.
+        others: The other integers.
+
+    Example:
+        free.next -= min_(free, size[j])
+    """
     return _close("min", (values, *others) if others else values, integer)
 
 
 def max_(values: Iterable[Operand] | Operand, *others: Operand) -> Expr:
-    """The greatest value over all elements, or of several values."""
+    """Return the greatest of some integers. This is the core's ``max``.
+
+    Args:
+        values: A generator of integers, or the first of several integers.
+        others: The other integers.
+
+    Example:
+        require(max_(size[k] for k in Job) <= free)
+    """
     return _close("max", (values, *others) if others else values, integer)
 
 
 def first[S: Sort](element: S, condition: Callable[[S], Operand]) -> Expr:
-    """Whether ``element`` is the first of its (ordered) sort for which ``condition`` holds."""
+    """Return whether an element is the first of its sort for which a condition is true.
+
+    Args:
+        element: An element of an ordered sort.
+        condition: A function from an element to a condition.
+
+    Example:
+        require(first(j, lambda k: phase[k] == Phase.WAITING))
+    """
     if not isinstance(element, Sort):
         raise SpecError(f"first() takes an element of an ordered sort, but got {element!r}", where())
     mine = boolean(condition(element), "first()'s condition")

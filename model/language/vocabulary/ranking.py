@@ -28,27 +28,50 @@ class Ranked(Op):
 
 
 def is_argmin[S: Sort](element: S, key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None) -> Expr:
-    """Whether ``element`` has the least ``key`` among those for which ``where`` holds. Ties are true for each.
+    """Return whether an element has the least key. If several elements tie, the result is true for each of them.
 
-        require(is_argmin(q, lambda r: share(used[r], weight[r]), where=has_work))
+    Use it if the scheduler may break a tie in any way. gangproof then tries every way, and the sort needs no order.
 
-    A key is an integer, a condition (false comes first), a `share`, an element of an ordered sort, or a tuple of them,
-    in which each later one breaks ties. ``-priority[j]`` puts the highest priority first.
+    Args:
+        element: The element to test.
+        key: A function from an element to its key. A key is an integer, a condition (false comes first), a ``share``,
+            an element of an ordered sort, or a tuple of these, in which later items break ties.
+        where: A function that says which elements compete. By default all do.
+
+    Example:
+        require(is_argmin(j, lambda k: size[k], where=lambda k: phase[k] is Phase.WAITING))
     """
     return _is_best("is_argmin", element, key, where, is_least=True)
 
 
 def is_argmax[S: Sort](element: S, key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None) -> Expr:
-    """Like `is_argmin`, for the greatest ``key``."""
+    """Return whether an element has the greatest key. If several elements tie, the result is true for each of them.
+
+    Args:
+        element: The element to test.
+        key: A function from an element to its key, as for ``is_argmin``.
+        where: A function that says which elements compete. By default all do.
+
+    Example:
+        require(is_argmax(j, lambda k: size[k]))
+    """
     return _is_best("is_argmax", element, key, where, is_least=False)
 
 
 def argmin[S: Sort](
     sort: type[S], key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None
 ) -> ComputedElement[S]:
-    """The first element of an ordered sort for which `is_argmin` holds, or none if ``where`` holds for no element.
+    """Return the first element with the least key, or None. This is the core's ``min`` with a ``key``.
 
-    Use it like the value of ``m.element``: compare it, assign it, or index with it, as in ``free[node] -= 1``.
+    You can compare the result, assign it, or use it as an index.
+
+    Args:
+        sort: An ordered sort.
+        key: A function from an element to its key, as for ``is_argmin``.
+        where: A function that says which elements compete. If none does, the result is None.
+
+    Example:
+        require(j == argmin(Job, lambda k: size[k], where=lambda k: phase[k] == Phase.WAITING))
     """
     return _best("argmin", sort, key, where, is_least=True)
 
@@ -56,7 +79,16 @@ def argmin[S: Sort](
 def argmax[S: Sort](
     sort: type[S], key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None
 ) -> ComputedElement[S]:
-    """Like `argmin`, for the greatest ``key``."""
+    """Return the first element with the greatest key, or None. This is the core's ``max`` with a ``key``.
+
+    Args:
+        sort: An ordered sort.
+        key: A function from an element to its key, as for ``is_argmin``.
+        where: A function that says which elements compete. If none does, the result is None.
+
+    Example:
+        require(j == argmax(Job, lambda k: size[k]))
+    """
     return _best("argmax", sort, key, where, is_least=False)
 
 

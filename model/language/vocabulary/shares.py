@@ -149,17 +149,31 @@ class ShareComparison(Op):
 
 
 def share(amount: Operand, total: Operand) -> Share:
-    """The exact ratio ``amount / total``, as in ``share(used[q], weight[q]) < share(used[r], weight[r])``.
+    """Return the exact ratio ``amount / total``, such as the part of its quota that a queue uses.
 
-    It compares with shares and integers, and ``/ weight`` divides it. An amount of 0 is the share 0. Any other amount
-    of a total of 0 is infinite, and equals only other infinite shares. As a key, ``-share(...)`` puts the
-    greatest first.
+    You can compare a share with another share or an integer, and divide it by a weight. As a key, ``-share(...)`` puts
+    the greatest share first. An amount of 0 is always the share 0. Any other amount of a total of 0 is infinite, and
+    equals only other infinite shares.
+
+    Args:
+        amount: The numerator, an integer.
+        total: The denominator, an integer.
+
+    Example:
+        require(share(size[j], free) <= share(1, 2))
     """
     return Share((Ratio(read_here(integer(amount, "share()")), read_here(integer(total, "share()"))),))
 
 
 def dominant(shares: Iterable[Share]) -> Share:
-    """The greatest of several shares, as in DRF: ``dominant(share(held[j, r], total[r]) for r in Resource)``."""
+    """Return the greatest of several shares, as dominant resource fairness (DRF) does for the resources of a job.
+
+    Args:
+        shares: A generator or a list of shares.
+
+    Example:
+        require(dominant(share(size[k], quota) for k in Job) < 1)
+    """
 
     def ratios() -> Iterator[Ratio]:
         for symbols, each in cases_of("dominant", shares):

@@ -25,9 +25,17 @@ from model.language.terms.walking import operands
 
 
 def require(*conditions: object, **named: object) -> None:
-    """The action fires only where all conditions hold. A keyword names one, so that a variation can refer to it.
+    """State the guards of an action. The action can happen only if all of them are true.
 
-    Inside an ``if`` or a loop, they must hold wherever Python reaches the call.
+    A call inside an ``if`` or a loop applies only where Python reaches it. If a guard is false, none of the action's
+    writes happen, including those above the call.
+
+    Args:
+        conditions: The guards.
+        named: Guards with a name. Answers show that name, and a variation can use it to replace the guard.
+
+    Example:
+        require(phase[j] is Phase.WAITING, has_room=size[j] <= free)
     """
     current = recording("require()", Kind.ACTION)
     if current.loops or current.conditions:
@@ -41,7 +49,15 @@ def require(*conditions: object, **named: object) -> None:
 
 
 class when:
-    """``with when(c):`` the writes inside happen only where ``c`` holds, before the step. Blocks nest."""
+    """Make the writes of a ``with`` block conditional. This is the core's ``if``, and such blocks can nest.
+
+    Args:
+        condition: The condition under which the writes happen. It reads the state before the step.
+
+    Example:
+        with when(phase[j] == Phase.RUNNING):
+            free.next += size[j]
+    """
 
     def __init__(self, condition: Operand) -> None:
         self._recording = recording("when()", Kind.ACTION)
@@ -105,9 +121,16 @@ def choose[S: Sort](domain: type[S], name: str = ...) -> S: ...
 @overload
 def choose(domain: type[enum.Enum] | range | type[bool] | Sequence[enum.Enum | int], name: str = ...) -> Expr: ...
 def choose(domain: Any, name: str = "choice") -> Expr:
-    """Any value of ``domain``: the action has an instance for each. Traces show it as ``name``.
+    """Return a value that the system does not control, such as whether a launch fails. gangproof tries every value.
 
-    ``domain`` may also be a sort, or a list of members of one enum or of integers, as in ``choose([1, 2, 4])``.
+    Args:
+        domain: The possible values: ``bool``, an enum class, a ``range`` or a sort. It may also be a list of integers,
+            or of members of one enum.
+        name: The name under which a run shows the chosen value.
+
+    Example:
+        if choose(bool, "succeeds"):
+            phase[j] = Phase.RUNNING
     """
     current = recording("choose()", Kind.ACTION)
     if current.loops or current.conditions:
@@ -151,6 +174,15 @@ def _domain_around(options: Sequence[Any]) -> object:
 
 
 def after(value: Operand) -> Expr:
-    """``value`` read in the state after the step; only in step properties."""
+    """Return a value as it is after the step. Only a ``step`` property can call it.
+
+    Args:
+        value: A variable, or any expression of variables.
+
+    Example:
+        @m.step
+        def one_job_at_a_time():
+            return abs(after(free) - free) <= 2
+    """
     recording("after()", Kind.STEP)
     return After(lift(value))
