@@ -28,6 +28,7 @@ from gangproof.runtime.signatures import signature_of
 from model.language.machine import checks
 from model.language.machine.bodies import read_action, read_property
 from model.language.python.errors import Location, SpecError, definition
+from model.language.slips.declaring import paused
 from model.language.terms import partial
 from model.language.terms.amendments import is_rerun, reader
 from model.language.terms.components import Action
@@ -57,7 +58,7 @@ def declaring(machine: Machine, kind: str, body: Any) -> Iterator[None]:
         before_body(machine)
     name = getattr(body, "__name__", "")
     try:
-        with machine._advising(name), machine._transaction():
+        with paused(), machine._advising(name), machine._transaction():
             machine._forget(kind, name)
             with machine._audit.noting(name):
                 yield

@@ -13,9 +13,11 @@ build about three times as slow, and a search over sizes builds hundreds of mach
 There is no watch under a debugger, nor between the statements of a cell. `outside_bodies` reads the source there.
 """
 
+import contextlib
 import enum
 import sys
-from collections.abc import Hashable
+from collections.abc import Hashable, Iterator
+from contextvars import ContextVar
 from types import CellType, CodeType, FrameType, FunctionType
 
 from gangproof.runtime.owners import owner_of
@@ -27,6 +29,8 @@ from model.language.terms.identity import is_users_identity_test, mistake_outsid
 from model.language.terms.tracing import OPEN
 
 type Findings = dict[Location, str]
+
+_PAUSED: ContextVar[_Watch | None] = ContextVar("the watch that is suspended", default=None)
 
 
 def watch(declarer: FrameType) -> Findings:
@@ -51,6 +55,25 @@ def stop_watching() -> None:
     """End the watch of this thread, if there is one. What follows is the work of an engine."""
     if (running := _running_watch()) is not None:
         running.stop()
+
+
+@contextlib.contextmanager
+def paused() -> Iterator[None]:
+    """Suspend the watch while the language reads an action or a property.
+
+    The watch ignores their code, but any tracer slows down all of Python, and reading a cycle takes a million calls.
+    """
+    running = _running_watch()
+    if running is None or _PAUSED.get() is not None:
+        yield
+        return
+    token, tracer = _PAUSED.set(running), sys.gettrace()
+    sys.settrace(None)
+    try:
+        yield
+    finally:
+        _PAUSED.reset(token)
+        sys.settrace(tracer)
 
 
 class _Watch:
@@ -92,7 +115,7 @@ class _Watch:
 
 def _running_watch() -> _Watch | None:
     owner = getattr(sys.gettrace(), "__self__", None)
-    return owner if isinstance(owner, _Watch) else None
+    return owner if isinstance(owner, _Watch) else _PAUSED.get()
 
 
 @bytecode.per_code

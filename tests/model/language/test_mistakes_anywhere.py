@@ -243,6 +243,15 @@ def test_a_wrong_is_is_found_however_the_value_arrives(total: str, reports: Repo
     assert sys.gettrace() is None
 
 
+@pytest.mark.parametrize("total", ["sum(map(cost, [mode]))", "ite((lambda: mode)() is Phase.DONE, 1, free)"])
+@pytest.mark.no_cover
+def test_the_watch_goes_on_after_a_declaration(total: str, reports: Reports) -> None:
+    earlier = "@m.always\ndef is_new():\n    return mode is Phase.NEW\n"
+    found = reports(f"{HELPERS}{earlier}total = {total}", "outside")
+    assert any("Use ==" in text for text in found)
+    assert sys.gettrace() is None
+
+
 @pytest.mark.parametrize(
     "total",
     [
