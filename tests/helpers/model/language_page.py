@@ -83,6 +83,11 @@ meaning differs from Python's in these ways:
 - `free.next += take()` keeps what `take()` itself adds to `free`, which Python would lose. gangproof reports a likely
   mistake.
 
+A variation and its base are read separately, so one may use core words while the other is plain Python. A helper of
+the base, reached through `new.state` or as `old`, returns an expression that core words can use even outside an action,
+as in `busy = s.used() > 0`. That does not work for a helper that reads what it has written, returns a list, or may
+return None. Call such a helper only in an action or a property, which gangproof then translates as a whole.
+
 If no step enters a `with when(...)` block, `check` answers VACUOUS. If that is deliberate, end the `with` line with
 `# intended`. A block that a parameter switches off, as in `when(preempts & ...)`, needs no comment.
 
