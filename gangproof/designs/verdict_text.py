@@ -11,7 +11,7 @@ from gangproof.runtime.deadline import StopReason
 from gangproof.runtime.diagnostic import Diagnostic, first_doubt
 from gangproof.runtime.english import counted
 from model.language import Machine
-from model.language.terms.properties import DEADLOCK_FREE
+from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.results.basis import Basis
 from model.results.covered import Covered, in_sets
 from model.results.drawn import Draws, SmallValues
@@ -97,9 +97,17 @@ def _violation(verdict: Verdict, told: PropertyVerdict) -> list[str]:
     sentences = [f"{told.name} does not hold{_where_violated(verdict, told)}", what_happens(told)]
     if verdict.ranges is not None:
         sentences.append(verdict.ranges.share(told.name))
+    if names := named_beside(verdict, told):
+        sentences.append(f"Also violated: {listed_briefly(names)}")
     if verdict.draws is not None and told.is_known:
         sentences.append(f"No other violation was found {_searched_by_draws(verdict, verdict.draws)}")
     return sentences
+
+
+def named_beside(verdict: Verdict, told: PropertyVerdict) -> list[str]:
+    """Return the further violations in the headline of draws. The last come first, as a variation adds those."""
+    violated = (result for result in traced_violations(verdict.properties) if verdict.draws and not result.is_known)
+    return [result.name for result in violated if result.name not in (told.name, *BUILT_IN)][::-1]
 
 
 def _where_violated(verdict: Verdict, told: PropertyVerdict) -> str:

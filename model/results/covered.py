@@ -85,7 +85,9 @@ class Covered:
     def extent(self) -> str:
         """The sets that were searched, for a sentence such as "It holds for ..."."""
         sizes = listed([elements(size, sort) for sort, size in self.sizes.items()])
-        return f"{self.share_searched} of {self.ranges_text}{self._accepted}" + (f", with {sizes}" if sizes else "")
+        is_whole = self.sets == self.searched + self.rejected and self.searched > 1
+        share = f"all {self.searched:,} sets of values in" if is_whole else f"{self.share_searched} of"
+        return f"{share} {self.ranges_text}{self._accepted}" + (f", with {sizes}" if sizes else "")
 
     @property
     def omitted_defaults(self) -> str:

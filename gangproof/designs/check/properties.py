@@ -19,7 +19,7 @@ from gangproof.designs.blocks import (
     properties_table,
 )
 from gangproof.designs.check.coverage import never_taken_text, unseen_blocks, why_never
-from gangproof.designs.verdict_text import vacuous_in_headline
+from gangproof.designs.verdict_text import named_beside, vacuous_in_headline
 from gangproof.output.document import Block, Hint, Table
 from model.results.basis import Basis
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
@@ -30,11 +30,11 @@ _HOW_TO_SHOW = "--property NAME"
 
 def others_in_brief(verdict: Verdict, told: PropertyVerdict) -> list[Block]:
     """Name or count the properties other than the violated one whose run is ``told``."""
-    return [
-        *_unused_text(verdict),
-        also_violated(verdict.properties, told, _HOW_TO_SHOW),
-        others_text(verdict.properties),
-    ]
+    # With draws, the headline names further violations. They are repeated only if there are too many for it.
+    in_headline = named_beside(verdict, told)
+    is_headline_whole = len(in_headline) <= MAX_NAMES
+    others = [result for result in verdict.properties if not (is_headline_whole and result.name in in_headline)]
+    return [*_unused_text(verdict), also_violated(others, told, _HOW_TO_SHOW), others_text(others)]
 
 
 def all_in_tables(verdict: Verdict, told: PropertyVerdict | None) -> Iterator[Block]:
