@@ -175,5 +175,5 @@ def _on_fixed(found: AnySize, proof: Proof) -> Iterator[Block]:
     may_open = set(numbers) - found.open_parameters - proof.why_fixed.keys()
     yield f"The proof keeps {fixed} fixed."
     if may_open:
-        advice = "To prove every value too, use"
+        advice = "To prove it for every value too, use"
         yield Hint(command=f"{advice} --any", python=f"{advice} any_values=True")

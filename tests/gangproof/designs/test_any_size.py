@@ -23,7 +23,7 @@ def test_a_spec_of_ones_own_is_proved_for_any_size(capsys: pytest.CaptureFixture
     assert {p["method"] for p in told["properties"]} == {"induction for any size"}
     assert run(["prove", toy, "--any-size"]) == 0
     text = capsys.readouterr().out
-    assert "one_write_per_cell are proved for any number of jobs." in text
+    assert "one_write_per_cell are proved for any number of jobs." in " ".join(text.split())
     assert "tracked" not in text
     assert run(["prove", toy, "--any-size", "--verbose"]) == 0
     assert "1 sum is tracked" in " ".join(capsys.readouterr().out.split())
@@ -92,8 +92,10 @@ def test_a_spec_with_a_slice_is_proved_through_it(capsys: pytest.CaptureFixture[
     assert run(["prove", "volcano", "--any-size", "capacity=3"]) == 0
     text = " ".join(capsys.readouterr().out.split())
     assert "about a slice of volcano" in text
-    assert "HOLDS for the slice of volcano: 8 properties are proved for any number of queues and jobs" in text
-    assert "behaves like its slice is checked only at the sizes below" in text
+    assert "HOLDS for the slice of volcano: 8 properties are proved for any number of queues and jobs" in " ".join(
+        text.split()
+    )
+    assert "behaves like its slice is checked only at the sizes below" in " ".join(text.split())
 
 
 def test_the_time_limit_is_for_the_comparison_too(capsys: pytest.CaptureFixture[str]) -> None:

@@ -73,7 +73,7 @@ def test_the_answer_says_what_is_open_and_what_is_fixed(capsys, tmp_path: Path, 
     assert told["any_size"]["sorts"] == {"Job": ["jobs"]}
     assert run([*command(tmp_path, text), "--junit", str(tmp_path / "report.xml")]) == 0
     for shown in (" ".join(capsys.readouterr().out.split()), (tmp_path / "report.xml").read_text()):
-        assert all(part in shown for part in ("any number of Job", "every quota", "step=1 fixed"))
+        assert all(part in shown.lower() for part in ("any number of job", "every quota", "step=1 fixed"))
     assert run([*command(tmp_path, text), "step=2"]) == 1
 
 

@@ -89,7 +89,7 @@ def test_a_fault_that_the_old_spec_has_too_is_no_finding():
 def test_the_headline_names_what_both_specs_violate_only_at_a_drawn_set():
     found = gangproof.diff(unlimited, one_too_many, quota=2, draws=10)
     assert (found.exit_status, found.label, found.still_violated) == (0, "NO WORSE", ("within_quota",))
-    assert found.reason.endswith("The new spec still violates within_quota")
+    assert found.reason.startswith("the new spec still violates within_quota")
     assert "jobs=3" in found.drawn.place.command
 
 

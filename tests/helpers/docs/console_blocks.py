@@ -121,7 +121,7 @@ def run(steps: list[Command | File], *, in_process: bool = True) -> list[str]:
                 script.append(f"{step.line}\nstatus=$?; printf '\\n%s\\n' '{_MARK}'; (exit $status)")
         _serve("exec 3>&1 4<&0 >.printed 2>&1 </dev/null\n" + "\n".join(script))
         output = Path(".printed").read_text(encoding="utf-8")
-    *printed, rest = output.replace(f"{directory}/", "").split(f"\n{_MARK}\n")
+    *printed, rest = output.replace(f"{directory}/", "").replace(f"{ROOT}/", "").split(f"\n{_MARK}\n")
     commands = [step for step in steps if isinstance(step, Command)]
     if len(printed) != len(commands) or rest.strip():
         raise RuntimeError(f"the shell stopped early:\n{output}")

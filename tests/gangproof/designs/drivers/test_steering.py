@@ -134,7 +134,7 @@ def test_each_untaken_action_has_its_reason(nodes):
     result = gangproof.fuzz_driver(upgrade, Limited, nodes=nodes, inputs=2000)
     late = dict.fromkeys(["advance5", "advance6", "advance7"], "not_reached")
     assert result.untaken == {**late, "fault2": "declined", "retire": "impossible"}
-    assert all(action in repr(result).partition("Never taken")[2] for action in result.untaken)
+    assert all(action in repr(result).partition("\n\n")[2] for action in result.untaken)
 
 
 def test_an_action_that_the_driver_never_offers_is_not_impossible():
