@@ -45,7 +45,10 @@ _OF_DRIVER = ("spec", "driver", "inputs", "draws", "ignore", "replay")
 @click.option(
     "--inputs",
     type=Count(),
-    help="Total number of inputs for the driver.  [default: 30000, or 15000 and 400 for each random configuration]",
+    help=(
+        "Number of inputs to send to the driver in all.  [default: 30000, or 15000 and 400 for each random "
+        "configuration]"
+    ),
 )
 @click.option(
     "--draws",
@@ -53,7 +56,11 @@ _OF_DRIVER = ("spec", "driver", "inputs", "draws", "ignore", "replay")
     help="Also test N random configurations of SPEC.  [default: up to 56, or 0 if you set a numeric parameter]",
 )
 @click.option("--ignore", multiple=True, metavar="PROPERTY", help="Do not check this property of SPEC. Repeatable.")
-@single_option("--replay", metavar="FILE", help="Repeat a saved failure, or play a trace of `check` or `diff`.")
+@single_option(
+    "--replay",
+    metavar="FILE",
+    help="Send the inputs of a saved failure again, or try a counterexample of `check` or `diff` on the code.",
+)
 @click.option("--time-limit", type=Seconds(), help="Stop after this many seconds.")
 @click.option(
     "-o",
@@ -64,8 +71,9 @@ _OF_DRIVER = ("spec", "driver", "inputs", "draws", "ignore", "replay")
         "failure.json, on failure]"
     ),
 )
+@click.option("--verbose", is_flag=True, help="With --driver, also print the statistics of the test.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
-def command(parameters: tuple[str, ...], as_json: bool, **options: Any) -> int:
+def command(parameters: tuple[str, ...], as_json: bool, verbose: bool, **options: Any) -> int:
     """Test a scheduler on random clusters, or against a spec.
 
     With --policy, gangproof runs your scheduler on random clusters and sequences of events, and checks every
@@ -73,9 +81,9 @@ def command(parameters: tuple[str, ...], as_json: bool, **options: Any) -> int:
     placement rule, evicts wrongly, forgets a waiting gang, crashes or hangs. gangproof then saves the smallest input
     that fails. To test further rules, add for example --option features=topology,elastic.
 
-    With --spec and --driver, gangproof checks that the spec allows each step that your scheduler takes. The driver is
-    the adapter that runs your scheduler's code. NAME=VALUE sets a parameter of the spec. See docs/specs/drivers.md,
-    and `gangproof example own-driver`.
+    With --spec and --driver, gangproof sends random inputs to your scheduler's code, and checks that the spec allows
+    each step that the scheduler takes. NAME=VALUE sets a parameter of the spec. Unless you give a number, the test
+    also tries other sizes and values. See docs/specs/drivers.md, and `gangproof example own-driver`.
 
     Exit status: 0 no violation, 1 violated, 2 bad input, 3 a limit was reached, 4 the scheduler did too little to test.
     """
@@ -87,7 +95,7 @@ def command(parameters: tuple[str, ...], as_json: bool, **options: Any) -> int:
             raise UsageError(f"`{name}` cannot be combined with `{'policy' if has_policy else 'driver'}`")
     if has_policy and parameters:
         raise UsageError(f"unexpected argument {parameters[0]!r}; a policy takes --option NAME=VALUE")
-    return _test_policy(as_json, options) if has_policy else _test_driver(parameters, as_json, **options)
+    return _test_policy(as_json, options) if has_policy else _test_driver(parameters, as_json, verbose, **options)
 
 
 def _guessed(spec: str | None, words: tuple[str, ...]) -> str:
@@ -104,7 +112,9 @@ def _guessed(spec: str | None, words: tuple[str, ...]) -> str:
     return advice
 
 
-def _test_driver(parameters: tuple[str, ...], as_json: bool, spec: str, driver: str, **options: Any) -> int:
+def _test_driver(
+    parameters: tuple[str, ...], as_json: bool, verbose: bool, spec: str, driver: str, **options: Any
+) -> int:
     from gangproof.designs.drivers.api import with_saved_failure
     from gangproof.designs.specs import Instance
     from gangproof.runtime.arguments import value_text
@@ -119,7 +129,7 @@ def _test_driver(parameters: tuple[str, ...], as_json: bool, spec: str, driver: 
     words = ["gangproof", "fuzz", "--spec", spec, *parameters, "--driver", driver]
     words += [f"--option={name}={value_text(value)}" for name, value in options["options"].items()]
     words += [f"--ignore={name}" for name in options["ignore"]]
-    print_result(result, as_json, command=words)
+    print_result(result, as_json, command=words, verbose=verbose)
     return result.exit_status
 
 

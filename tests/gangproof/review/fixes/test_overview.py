@@ -11,6 +11,7 @@ from gangproof.output.text import to_text
 from gangproof.placements.wording.placement import caveat_lines
 from gangproof.review.actions import actions
 from gangproof.review.build import review, with_fixes
+from gangproof.review.causes import cause_sentence
 from gangproof.review.deadlock import deadlock_of
 from gangproof.review.effects import doubt_list
 from gangproof.review.fixes.report import describe, fix_lines
@@ -70,22 +71,22 @@ def test_a_deadlock_is_one_problem_with_one_fix():
     ]
     (remedy,) = remedies([problem], found.fixes)
     assert review_text(found).count("Verified") == len(remedy.numbers) == 1
-    assert review_text(found, verbose=True).startswith(review_text(found).partition("not checked:")[0])
+    assert review_text(found, verbose=True).startswith(review_text(found).rpartition("\n\n")[0])
 
 
-def test_the_first_example_fits_30_lines(tmp_path, capsys, monkeypatch):
+def test_the_first_example_fits_one_screen(tmp_path, capsys, monkeypatch):
     monkeypatch.chdir(tmp_path)
     with pytest.raises(SystemExit):
         main(["review", str(STUCK.with_name("spark-gangs"))])
     lines = capsys.readouterr().out.splitlines()
-    assert (10 < len(lines) <= 30, max(map(len, lines)) <= 80) == (True, True)
+    assert (10 < len(lines) <= 40, max(map(len, lines)) <= 80) == (True, True)
 
 
 def test_gangs_that_start_and_then_fail_are_one_problem():
     found = review(STUCK)
     failing = tuple(Caveat.of(CaveatCode.POD_LOSS, f"job-{i} fails", f"job-{i}") for i in range(11))
     found = replace(found, caveats=failing)
-    assert (len(problems(found)[-1].gangs), "caveat" in review_text(found)) == (11, False)
+    assert (len(problems(found)[-1].gangs), "note" in review_text(found)) == (11, False)
 
 
 def test_the_summary_of_pending_gangs_fits_one_screen_and_verbose_has_all(tmp_path):
@@ -94,16 +95,18 @@ def test_the_summary_of_pending_gangs_fits_one_screen_and_verbose_has_all(tmp_pa
     jobs = [volcano_job(name, 2, queue=name) for name in names]
     report = gangproof.explain_pending(saved(tmp_path, [node(4), *queues, *jobs]))
     short, full = printed(report), printed(report, verbose=True)
-    assert len(short.splitlines()) <= 50 < len(full.splitlines())
+    assert len(short.splitlines()) <= 40 < len(full.splitlines())
     assert all(f"/{name}" in full for name in names)
-    assert f"({sum(f'/{name}' not in short for name in names)})" in short
+    assert f"({sum(f'/{name}' not in short for name in names)} gangs)" in " ".join(short.split())
 
 
 def test_what_if_gives_a_shared_cause_once():
     result = gangproof.what_if(STUCK, gangs=["speech", "vision"])
     short, full = (" ".join(printed(result, verbose=each).split()) for each in (False, True))
-    assert [each.diagnosis.reason in short for each in result.gangs] == [True, False]
-    assert all(each.diagnosis.reason in full and each.diagnosis.advice in short for each in result.gangs)
+    assert [cause_sentence(each.diagnosis.reason) in short for each in result.gangs] == [True, False]
+    assert all(
+        cause_sentence(each.diagnosis.reason) in full and each.diagnosis.advice in short for each in result.gangs
+    )
 
 
 def test_what_if_counts_the_gangs_that_change_alike(tmp_path):
