@@ -26,7 +26,8 @@ from types import FunctionType
 from typing import TYPE_CHECKING, Any, Final
 
 from gangproof.runtime.owners import owner_of
-from model.language.python.errors import ERRORS, SpecError, definition, explained, raised_at, where
+from model.language.python.errors import ERRORS, SpecError, definition, raised_at, where
+from model.language.python.explaining import explained
 from model.language.python.origins import ORIGINS, STAGE, note_built
 from model.language.python.redirection import TRANSLATOR, as_read, code_of, standing_in_for
 from model.language.terms.definitions import expressions_of
@@ -150,8 +151,8 @@ def _for_core(helper: FunctionType, result: Any, attempt: _Attempt) -> Any:
         refuse(f"the statements of {helper.__name__} depend on each other, so its caller must be translated too")
     if _needs_translated_caller(result):
         raise SpecError(
-            f"the result of {helper.__name__} is no single number, condition or element, so it exists only inside an "
-            f"action or a property; call {helper.__name__} there",
+            f"the result of {helper.__name__} is not one number, condition or element, so it exists only inside an "
+            f"action or a property. Call {helper.__name__} there",
             definition(code_of(helper)),
         )
     return exported(result)

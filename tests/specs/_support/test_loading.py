@@ -171,7 +171,7 @@ def test_a_directory_is_no_spec_file(tmp_path: Path) -> None:
 @pytest.mark.parametrize("name", ["nothing", "LIMIT", "Thing"])
 def test_a_function_that_is_not_there_lists_those_that_make_machines(user: str, name: str) -> None:
     told = message(f"{user}:{name}")
-    assert told.startswith(f"{user} has no function {name!r}; it has {user}:toy, {user}:forgot, ")
+    assert told.startswith(f"{user} has no function {name!r}. Name one of these: {user}:toy, {user}:forgot, ")
     assert ":helper" not in told
 
 
