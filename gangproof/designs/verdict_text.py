@@ -49,7 +49,8 @@ def finding_text(verdict: Verdict, shown: str | None = None) -> str:
         sentences.append(verdict.ranges.omitted_defaults)
     if verdict.assumption:
         sentences.append(f"This assumes {verdict.assumption}")
-    sentences += [_other_switches(verdict, told), verdict.caution]
+    sentences.append(_other_switches(verdict, told))
+    sentences.insert(1 if verdict.outcome is Outcome.HOLDS else len(sentences), verdict.caution)
     return ". ".join(filter(None, sentences))
 
 

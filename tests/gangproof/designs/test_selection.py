@@ -117,5 +117,6 @@ def test_a_parameter_named_only_still_goes_to_the_spec(tmp_path):
 @pytest.mark.parametrize("command", ["check", "sweep", "check --only quota_never_exceeded"])
 def test_the_answer_begins_with_how_little_was_checked(command, capsys):
     assert run([*command.split(), "yunikorn", "quota=2"]) == 0
-    line = next(line for line in capsys.readouterr().out.splitlines() if "HOLDS" in line)
-    assert "Little was checked" in line
+    opening = " ".join(capsys.readouterr().out.partition("\n\n")[0].split())
+    assert "HOLDS" in opening
+    assert "Little was checked" in opening
