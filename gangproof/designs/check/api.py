@@ -85,7 +85,7 @@ def check(
         html_for: The property whose run comes first on that page.
         manifests: A new or empty directory, to which a counterexample is written as Kubernetes manifests.
         manifests_for: The property whose counterexample becomes the manifests.
-        threads: The number of threads of the search. By default, gangproof chooses it.
+        threads: The most threads of the search, and with ``draws`` the most processes. By default, gangproof chooses.
         coverage: Whether to find out why an action never happens, and which values never occur.
         saving: For the command line: where to save the search after an interruption, if ``checkpoint`` is not given.
         progress: A function that is called now and then with the numbers of states found so far.
