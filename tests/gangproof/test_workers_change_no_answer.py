@@ -119,7 +119,7 @@ def test_the_draws_of_a_change(tmp_path):
 @pytest.mark.parametrize("objects", [SOUND["pod groups"], FLAWED["volcano weights"][1]], ids=["sound", "flawed"])
 def test_the_workloads_of_a_review(objects, tmp_path):
     file = saved(tmp_path, objects)
-    same_answer(lambda: gangproof.review_cluster(file, draws=8))
+    same_answer(lambda: gangproof.review_cluster(file, draws=8, time_limit=600))
 
 
 def test_the_samples_of_a_ranking_never_run_a_users_policy_in_a_worker(tmp_path):
