@@ -33,7 +33,7 @@ from gangproof.designs.conform.api import FORMATS
 @click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
 @click.option("--run", "show_run", is_flag=True, help="Show a run that explains the log.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
-@click.option("--verbose", is_flag=True, help="Also print how many states of SPEC fit the log.")
+@click.option("--verbose", is_flag=True, help="Also print the state of SPEC, and how many states fit the log.")
 @with_reports
 def command(
     spec: str, more: tuple[str, ...], show_run: bool, verbose: bool, as_json: bool, reports: Reports, **options: Any

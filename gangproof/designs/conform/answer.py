@@ -26,7 +26,7 @@ def conformance_blocks(
         yield Lines([f"The spec expects {' or '.join(divergence.expected)}."])
     for broken in found.broken:
         yield Lines([f"The log violates {broken.property}, at the latest at {broken.where}: {broken.record}"])
-    if found.names and divergence is None:
+    if found.names:
         names = listed([f"{name} is {element}" for name, element in found.names.items()])
         yield Lines([f"In the names of the spec, {names}."])
     if found.inferred:
@@ -35,7 +35,7 @@ def conformance_blocks(
     if verbose:
         yield Lines(list(_statistics(machine, found)))
     if divergence is not None and divergence.run is not None:
-        yield from _divergence(machine, divergence)
+        yield from _divergence(machine, divergence, verbose=verbose)
         yield Heading("A run of the spec that explains the earlier records")
         yield run_of(divergence.run, as_table=True)
     elif divergence is None and show_run and found.run is not None:
@@ -72,7 +72,7 @@ def _statistics(machine: Machine, found: Conformance) -> Iterator[str]:
         yield f"{machine.name} may be in {counted(found.candidates, 'state')} after these records."
 
 
-def _divergence(machine: Machine, divergence: Divergence) -> Iterator[Block]:
+def _divergence(machine: Machine, divergence: Divergence, *, verbose: bool) -> Iterator[Block]:
     lines = []
     if divergence.tied > 1:
         lines.append(f"{divergence.tied} records share its timestamp, and gangproof tried them in every order.")
@@ -85,4 +85,5 @@ def _divergence(machine: Machine, divergence: Divergence) -> Iterator[Block]:
     yield Lines([*lines, f"After the earlier records, the spec allows {listed(allowed) or 'no step'}."])
     if divergence.nearest is not None and not divergence.seen:
         for call, state in (divergence.nearest, *divergence.alternatives):
-            yield from guard_blocks(explain_call(machine, call, state), "there")
+            cause, *details = guard_blocks(explain_call(machine, call, state), "there")
+            yield from (cause, *details) if verbose else (cause,)

@@ -43,7 +43,7 @@ def document(result: DriverRecord, command: Sequence[str], *, verbose: bool = Fa
     yield Lines([Headline(sentence), Code(log)])
     if failure := result.failure:
         yield _run_table(failure)
-        yield from cause(failure)
+        yield from cause(failure, verbose=verbose)
         if (trace := failure.trace) and 0 < len(trace) <= _MAX_DRAWN_STEPS:
             yield Details("The run of the spec", lambda: [run_of(trace)])
         yield Lines(list(_notes_on_failure(result, failure)))
@@ -61,13 +61,14 @@ def document(result: DriverRecord, command: Sequence[str], *, verbose: bool = Fa
         yield Section(f"The inputs are saved in {result.file}. To send them again, run:", [Code(replay)])
 
 
-def cause(failure: Failure) -> Iterator[Block]:
+def cause(failure: Failure, *, verbose: bool = False) -> Iterator[Block]:
     """Yield the cells that differ, or the guard or the property with its values."""
     if failure.differences[1:]:
         yield Table(("variable", "scheduler", "spec"), failure.differences)
     elif failure.guard:
         for guard in (failure.guard, *failure.alternatives):
-            yield from guard_blocks(guard, "there")
+            why, *details = guard_blocks(guard, "there")
+            yield from (why, *details) if verbose or guard.enabled else (why,)
     elif failure.trace and failure.trace.evidence:
         yield from evidence_blocks(_for_code(failure.trace.evidence))
 

@@ -122,7 +122,7 @@ def test_a_fault_in_a_set_that_only_the_old_spec_rejects_is_a_violation():
     assert (found.outcome, found.ranges.only_new) == (Outcome.VIOLATED, STUCK)
     assert counts(found, "starts") == {"admitted": STUCK}
     assert found["starts"].new.trace is not None
-    assert "only the old spec rejects" in str(found)
+    assert "only the old spec rejects" in " ".join(str(found).split())
 
 
 def test_a_cost_is_counted_and_leaves_the_verdict():
@@ -180,7 +180,7 @@ def test_an_assumption_leaves_out_the_same_sets_on_both_sides(rule):
 @pytest.mark.parametrize(
     ("options", "cause"),
     [
-        ({"assume": "quota > 9"}, "no set"),
+        ({"assume": "quota > 9"}, "no configuration"),
         ({"assume": "qouta > 1"}, "qouta"),
         ({"scopes": True}, "scopes"),
         ({"refines": True}, "refines"),
@@ -292,7 +292,7 @@ def test_the_command_writes_each_format_and_its_advice_repeats_the_run(tmp_path,
     words = ["diff", f"{__file__}:pool", "size=1..3", "quota=1..2", "--old", "rule=strict", "--new", "rule=lax"]
     page, report = tmp_path / "page.html", tmp_path / "report.xml"
     assert cli.run([*words, "--html", str(page), "--junit", str(report)]) == 1
-    repeat = capsys.readouterr().out.partition("To repeat it:\n")[2].splitlines()[0]
+    repeat = capsys.readouterr().out.partition("To repeat this run:\n")[2].splitlines()[0]
     assert "still violated" in page.read_text()
     assert "within_quota" in report.read_text()
     assert cli.run([*shlex.split(repeat)[1:], "--json"]) == 1
@@ -339,7 +339,9 @@ def edited(edit, **options):
 
 
 def repeated(found, name=None, **names):
-    return eval(found.text(name).partition("To repeat it:\n")[2].splitlines()[0], {"gangproof": gangproof, **names})  # noqa: S307
+    return eval(
+        found.text(name).partition("To repeat this run:\n")[2].splitlines()[0], {"gangproof": gangproof, **names}
+    )  # noqa: S307
 
 
 def rejecting(**sizes):

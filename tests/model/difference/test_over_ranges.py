@@ -143,7 +143,7 @@ def compare(old, new, only, monkeypatch):
     accepted = [(point, accepts(old, point), accepts(new, point)) for point in POINTS]
     points = [point for point, *both in accepted if all(both)]
     if not points:
-        with pytest.raises(UserError, match="no set"):
+        with pytest.raises(UserError, match="no configuration"):
             gangproof.diff(old, new, **RANGES)
         return set()
     plain = [gangproof.diff(old, new, only=only, **point) for point in points]

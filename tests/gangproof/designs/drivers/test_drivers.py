@@ -272,7 +272,7 @@ def test_each_run_is_judged_as_conform_judges_its_log(machine, seed):
 def test_the_printed_command_repeats_the_failure(capsys):
     assert run(["fuzz", "--spec", "gang", "apps=3", "--driver", f"{EXAMPLE}/driver.py:OverQuota"]) == 1
     out = capsys.readouterr().out
-    assert "3 >= 3" in out
+    assert "which is not less than" in " ".join(out.split())
     command = out.splitlines()[-1]
     variants = (command, command.replace("OverQuota", "Driver"), command.replace("apps=3", ""))
     assert [run(shlex.split(each)[1:]) for each in variants] == [1, 0, 1]
