@@ -67,7 +67,7 @@ class Parting:
 
     def __str__(self) -> str:
         lines = (f"{'  ' * (depth + 1)}{text}" for depth, text in self.facts)
-        return "\n".join([f"{self.sentence}{' by' if self.facts else '.'}", *lines])
+        return "\n".join([f"{self.sentence}{', because:' if self.facts else '.'}", *lines])
 
 
 @dataclass(frozen=True, slots=True)

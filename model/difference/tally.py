@@ -260,10 +260,10 @@ def distinct_parts(parts: Iterable[Difference]) -> list[Difference]:
 def greatest_changes(facts: Iterable[Fact]) -> list[tuple[str, MostCalls]]:
     """The greatest fall of each cost or action that has one, and then the greatest rise of each that has one."""
 
-    def weight(cost: tuple[str, MostCalls]) -> tuple[bool, float, float, float]:
-        _, figures = cost
+    def weight(cost: tuple[str, MostCalls]) -> tuple[bool, float, float, float, str]:
+        name, figures = cost
         old, new = (math.inf if figure is None else figure for figure in figures)
-        return figures.increase > 0, abs(figures.increase), new, -old  # the last two break ties
+        return figures.increase > 0, abs(figures.increase), new, -old, name  # the last three break ties
 
     greatest = {}
     for cost in sorted((fact.cost for fact in facts if fact.kind is FactKind.CALLS), key=weight):

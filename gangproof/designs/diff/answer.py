@@ -17,6 +17,7 @@ from gangproof.designs.diff.runs import (
     still_failing_briefly,
 )
 from gangproof.output.document import Block, Code, Details, Headline, Hint, Lines, Medium, Only, Patch, Status, Table
+from gangproof.output.text import to_text
 from gangproof.runtime.english import counted
 from model.difference import Difference
 from model.difference.facts import Fact, FactKind
@@ -24,6 +25,9 @@ from model.difference.property_change import Trend
 from model.results.doubts import ResultCode
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import format_values, listed, with_subject
+
+_MAX_EDIT_LINES = 20
+"""Half of a screen."""
 
 
 def diff_blocks(found: DiffRecord, shown: str | None, *, verbose: bool = False) -> Iterator[Block]:
@@ -66,7 +70,7 @@ def diff_blocks(found: DiffRecord, shown: str | None, *, verbose: bool = False) 
     yield other_violations(found, name)
 
     yield from _properties(found)
-    yield Patch([(edit.title, edit.lines) for edit in found.effect.edits])
+    yield from _edits(found, verbose=verbose)
     yield from notes(found)
     for runs in found.comparisons:
         if found.draws and runs.outcome is Outcome.HOLDS:
@@ -77,6 +81,19 @@ def diff_blocks(found: DiffRecord, shown: str | None, *, verbose: bool = False) 
         if runs.trace is not None and not begins_with(trace, runs.trace) and (verbose or trace is None):
             trace = runs.trace  # it is now the run above
     yield from other_runs(found, failing=name, healed=healed[0] if is_gain_first else None)
+
+
+def _edits(found: Difference, *, verbose: bool) -> Iterator[Block]:
+    """Yield the changed declarations. A terminal gets only their names if they would push the answer out of sight."""
+    patch = Patch([(edit.title, edit.lines) for edit in found.effect.edits])
+    if verbose or to_text([patch]).count("\n") < _MAX_EDIT_LINES:
+        yield patch
+        return
+    names = listed([f"the {edit.kind} {edit.name}" for edit in found.effect.edits])
+    advice = Hint(
+        f"The change affects {names}", command="To see how, add --verbose", python="To see how, use text(verbose=True)"
+    )
+    yield from (Only(Medium.TERMINAL, [advice]), Only(~Medium.TERMINAL, [patch]))
 
 
 def healed_names(found: Difference) -> list[str]:

@@ -121,7 +121,7 @@ def healing(part: Difference, name: str, trace: Trace) -> Parting | None:
 
 def _parting_lines(found: Parting, *, with_facts: bool = True) -> Lines:
     if with_facts and found.facts:
-        return Lines([f"{found.sentence} by", Facts([Fact(depth + 1, text) for depth, text in found.facts])])
+        return Lines([f"{found.sentence}, because:", Facts([Fact(depth + 1, text) for depth, text in found.facts])])
     return Lines([f"{found.sentence}."])
 
 

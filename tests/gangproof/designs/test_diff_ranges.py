@@ -339,9 +339,8 @@ def edited(edit, **options):
 
 
 def repeated(found, name=None, **names):
-    return eval(
-        found.text(name).partition("To repeat this run:\n")[2].splitlines()[0], {"gangproof": gangproof, **names}
-    )  # noqa: S307
+    call = found.text(name).partition("To repeat this run:\n")[2].splitlines()[0]
+    return eval(call, {"gangproof": gangproof, **names})  # noqa: S307
 
 
 def rejecting(**sizes):
