@@ -30,8 +30,8 @@ STEPS = (
     ),
     Step(
         "2. Review a change. With the repair gate=reserves, a gang begins to reserve only if the quota also covers "
-        "what the other gangs still need. gangproof compares the design before and after the repair.",
-        "diff yunikorn yunikorn capacity=3 queues=two_leaves --new gate=reserves",
+        "what the other gangs still need. The same check now passes.",
+        "check yunikorn capacity=3 queues=two_leaves gate=reserves",
     ),
     Step(
         "3. Prove a design. A check covers a few gangs and nodes, and a proof covers any number of them. This design "

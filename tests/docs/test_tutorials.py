@@ -36,7 +36,7 @@ PROMISED = {
     "pytest -q test_greedy.py": "1 passed",
     "gangproof prove scheduler.py --any": "HOLDS",
     "gangproof check jobs.py": "HOLDS",
-    "gangproof prove pool.py --any": "any size >= 0 for each Job",
+    "gangproof prove pool.py --any": "for any number of jobs, and for every size and quota",
     "gangproof prove cycle.py --any": "HOLDS: within_quota",
     "gangproof prove cycle.py slack=2": "VIOLATED: within_quota",
     "gangproof verify-certificate pool.smt2": "VERIFIED",

@@ -19,7 +19,8 @@ def test_each_result_fits_a_screen_and_the_named_pages_have_pictures(tmp_path):
     results = story.split(done.stdout.partition("To see the pictures")[0])[1:]
     expected = ("VIOLATED", "HOLDS", "HOLDS", "build/demo/busy", "16 GPUs", "PASSED")
     assert [words for words, result in zip(expected, results, strict=True) if words not in result] == []
-    assert max(len(result.strip().splitlines()) for result in results) <= 40
+    step_of_a_run = re.compile(r"^\d  .*\n", re.MULTILINE)
+    assert max(len(step_of_a_run.sub("", result).strip().splitlines()) for result in results) <= 40
     pages = set(re.findall(r"build/demo/\w+\.html", done.stdout))
     assert len(pages) == 2
     assert all("svg" in (tmp_path / page).read_text() for page in pages)

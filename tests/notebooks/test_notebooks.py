@@ -33,12 +33,12 @@ PROMISED = {
         r"HOLDS: every property.*VIOLATED: scaling_stops.*possible, not forced: .*create\(",
         r"\*\*VIOLATED:\*\* `scaling_stops`.*repeat for ever.*gangproof.check\(idle_workers, idle_timeout=1\)",
         "violated at 18, holds at 6.*3 +3 +VIOLATED.*3 +4 +HOLDS",
-        r"healed: scaling_stops, every_group_is_created.*require spare\(\) > 0.*keep_needed.*HOLDS",
+        r"fixes scaling_stops and every_group_is_created.*require spare\(\) > 0.*keep_needed.*HOLDS",
         "every property, for all 288 sets of size=1..2 workers=2..3 boot_time=1..6 idle_timeout=1..6, with 2 Group",
     ],
     "review_a_proposal": [
-        "proposal.*HOLDS: .*VIOLATED: quota_never_exceeded.*healed: quota_never_exceeded",
-        "HOLDS: [^.]*any.{1,4}number.{1,4}of[^.<]*every.{1,4}quota.*one_large_gang_reserves +holds",
+        "proposal.*HOLDS: .*VIOLATED: quota_never_exceeded.*fixes quota_never_exceeded",
+        "HOLDS: [^.]*any.{1,4}number.{1,4}of[^.<]*every[^.<]*quota.*one_large_gang_reserves +holds",
         r"VIOLATED.*admit\(app3\).*PASSED.*4, 5, 1, 1 \| 4 \| 6 \| 7 .*8, 1 \| 8 \| 1 \| 8 ",
     ],
     "test_your_scheduler": [
@@ -46,13 +46,13 @@ PROMISED = {
         "largest_first loses nothing by packing or by",
     ],
     "volcano_eviction_loop": [
-        "reclaim_stops.*1,221 of 13,608.*heals reclaim_stops, but breaks deserved_can_be_reclaimed.*HOLDS: the",
+        "reclaim_stops.*1,221 of 13,608.*fixes reclaim_stops, but breaks deserved_can_be_reclaimed.*HOLDS: the",
         "1221 +1221.*1304 +0.*3 +3.*2282 +5152.*0 +0.*121 +2806",
     ],
     "volcano_fair_share": [r"ns2 \| 9 \| 9 ", "11 or 12", "all_jobs_can_end: VIOLATED", "2 +4 +HOLDS.*3 +4 +VIOLATED"],
     "volcano_gang_eviction": [
-        "breaks no_partial_gang_runs.*broke: evictions_are_needed",
-        "healed: no_partial_gang_runs.*healed: evictions_are_needed",
+        "breaks no_partial_gang_runs.*evictions_are_needed: broken",
+        "fixes no_partial_gang_runs.*fixes evictions_are_needed",
         "proposal: VIOLATED.*HOLDS",
     ],
     "why_fair_is_rejected": [
@@ -61,9 +61,9 @@ PROMISED = {
         "timers=off.*Also violated: [^.]*deadlock_free",
     ],
     "write_a_spec": [
-        "VIOLATED: quota_never_exceeded.*healed: quota_never_exceeded",
-        "repair .*HOLDS: quota_never_exceeded for any number of Gang.*every.{1,2}size.*every.{1,2}quota",
-        "fitting .*HOLDS: deadlock_free for any number of Gang",
+        "VIOLATED: quota_never_exceeded.*fixes quota_never_exceeded",
+        "repair .*HOLDS: quota_never_exceeded is proved for any number of gangs.*every.{1,2}size.*quota",
+        "fitting .*HOLDS: deadlock_free is proved for any number of gangs",
     ],
     "your_own_manifests": ["holds 2 of 3 placeholders.*from 4 to 5.*no deadlock: HOLDS.*, 0 regressions"],
 }
