@@ -43,7 +43,7 @@ PROMISED = {
     "gangproof check yunikorn queues=two_leaves capacity=3": "queue_has_room",
     "gangproof check mine.py size=2 --only": "HOLDS: one_gang_reserves",
     "gangproof check mine.py size=2 queues=two_leaves": "VIOLATED: one_gang_reserves",
-    "gangproof compare cluster --placements": "tune went to gpu-1 x 2, gpu-2 and gpu-3",
+    "gangproof compare cluster --placements": "tune is placed on gpu-1 (2 pods), gpu-2 and gpu-3",
     "gangproof compare cluster --policy mine.py": "reaches the optimum",
     "gangproof compare eight-shapes": "kubernetes leaves 22.9 %",
     "gangproof compare stranded-gpus": "Cordon gpu-2 and gpu-3",

@@ -30,7 +30,7 @@ PROMISED = {
         "{'small': 3}",
     ],
     "ray_idle_workers": [
-        r"HOLDS: every property.*VIOLATED: scaling_stops.*possible, not forced: .*create\(",
+        r"HOLDS: every property.*VIOLATED: scaling_stops.*create\(.*could leave the loop",
         r"\*\*VIOLATED:\*\* `scaling_stops`.*repeat for ever.*gangproof.check\(idle_workers, idle_timeout=1\)",
         "violated at 18, holds at 6.*3 +3 +VIOLATED.*3 +4 +HOLDS",
         r"fixes scaling_stops and every_group_is_created.*require spare\(\) > 0.*keep_needed.*HOLDS",
@@ -42,8 +42,8 @@ PROMISED = {
         r"VIOLATED.*admit\(app3\).*PASSED.*4, 5, 1, 1 \| 4 \| 6 \| 7 .*8, 1 \| 8 \| 1 \| 8 ",
     ],
     "test_your_scheduler": [
-        "VIOLATED after.*queue max.*version_1 on the failing cluster: invalid.*cluster: valid.*PASSED: version_2",
-        "largest_first loses nothing by packing or by",
+        "VIOLATED: .*exceeds the quota of a queue.*version_1 on the failing cluster: invalid.*cluster: valid.*PASSED: version_2",
+        "largest_first loses nothing",
     ],
     "volcano_eviction_loop": [
         "reclaim_stops.*1,221 of 13,608.*fixes reclaim_stops, but breaks deserved_can_be_reclaimed.*HOLDS: the",

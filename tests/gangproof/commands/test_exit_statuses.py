@@ -232,7 +232,7 @@ def test_placements_as_text_fit_80_columns(capsys: pytest.CaptureFixture[str]) -
 @pytest.mark.parametrize(
     ("arguments", "hint"),
     [
-        (["chek", "gang"], "did you mean check?"),
+        (["chek", "gang"], "Did you mean check?"),
         (["simulate", str(EXAMPLE), "--walks", "3"], "--walks cannot be combined with a cluster"),
         (["conform", "gang", str(EXAMPLE)], "is a directory"),
     ],
