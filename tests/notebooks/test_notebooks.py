@@ -42,7 +42,8 @@ PROMISED = {
         r"VIOLATED.*admit\(app3\).*PASSED.*4, 5, 1, 1 \| 4 \| 6 \| 7 .*8, 1 \| 8 \| 1 \| 8 ",
     ],
     "test_your_scheduler": [
-        "VIOLATED: .*exceeds the quota of a queue.*version_1 on the failing cluster: invalid.*cluster: valid.*PASSED: version_2",
+        "VIOLATED: .*exceeds the quota of a queue.*version_1 on the failing cluster: invalid"
+        ".*cluster: valid.*PASSED: version_2",
         "largest_first loses nothing",
     ],
     "volcano_eviction_loop": [
