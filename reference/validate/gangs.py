@@ -12,7 +12,7 @@ def no_pod(app: Application, placed: Mapping[str, int]) -> Iterator[Fault]:
     """Yield a fault for each group with pods in a gang that is not admitted."""
     for group in app.task_groups:
         if found := placed[group.name]:
-            yield _partial(app, group.name, f"{found} of {_wanted(group)} pods", "not admitted", "0")
+            yield f"{app.name}/{group.name}", f"{_placed(found)}, but the gang is not admitted"
 
 
 def whole_gang(app: Application, placed: Mapping[str, int]) -> Iterator[Fault]:
@@ -22,7 +22,7 @@ def whole_gang(app: Application, placed: Mapping[str, int]) -> Iterator[Fault]:
         found = placed[group.name]
         least, most = group.min_member, group.min_member if group.size is None else group.size
         if not least <= found <= most and not (found == 0 and group.name in inside):
-            yield _partial(app, group.name, f"{found} of {_wanted(group)} pods", "admitted", _wanted(group))
+            yield f"{app.name}/{group.name}", f"{_placed(found)}, but the gang needs {_wanted(group)}"
     whole = {group.name for group in app.task_groups if placed[group.name] >= group.min_member}
     # Visit children before their parents.
     waiting = {each.name: each for each in app.composites}
@@ -37,11 +37,11 @@ def whole_gang(app: Application, placed: Mapping[str, int]) -> Iterator[Fault]:
             del waiting[each.name]
     total = sum(placed.values())
     if app.min_members is not None and total < app.min_members:
-        yield app.name, f"{total} pods are placed; the gang is admitted, expected at least {app.min_members}"
+        yield app.name, f"{_placed(total)}, but the gang needs at least {app.min_members}"
 
 
-def _partial(app: Application, name: str, found: str, kind: str, wanted: str) -> Fault:
-    return f"{app.name}/{name}", f"{found} are placed; the gang is {kind}, expected {wanted}"
+def _placed(pods: int) -> str:
+    return "1 pod is placed" if pods == 1 else f"{pods} pods are placed"
 
 
 def _wanted(group: TaskGroup) -> str:

@@ -4,7 +4,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from reference.cluster import Application, Limit, Queue, RunningPod, User
+from reference.cluster import PODS, Application, Limit, Queue, RunningPod, User
 from reference.cluster.amounts import exact, resource_name
 
 
@@ -21,7 +21,8 @@ class _Account:
 def excess(resource: str, used: int, placed: int, kind: str, limit: int, system: str) -> str:
     """Describe usage above a limit, such as ``placing 4 cpu raises the use to 9, above the capacity of 8``."""
     total, new, most = (exact(resource, amount) for amount in (used, placed, limit))
-    return f"placing {new} {resource_name(resource, system)} raises the use to {total}, above the {kind} of {most}"
+    name = "pod" if resource == PODS and placed == 1 else resource_name(resource, system)
+    return f"placing {new} {name} raises the use to {total}, above the {kind} of {most}"
 
 
 def limits_broken(

@@ -51,7 +51,9 @@ def _headline(result: ScheduleRecord, edition: object) -> Iterator[Block]:
     cluster, placement = result.snapshot, result.placement
     policy = result.policy if edition is None else f"{result.policy} (version {edition})"
     opening = UNKNOWN_OPENING if result.is_unknown else ""
-    if placement.admitted or placement.pending:
+    if result.refusals:
+        yield Headline(f"INVALID: {policy} starts {started_text(placement)}, but its placement breaks a rule.")
+    elif placement.admitted or placement.pending:
         yield Headline(f"{opening}{policy} starts {started_text(placement)}.")
     else:
         yield Headline(f"{opening}{policy} has nothing to start, because no gang is waiting.")

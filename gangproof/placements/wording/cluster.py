@@ -125,7 +125,8 @@ def _group(group: TaskGroup) -> Iterator[str]:
 
 def _pod(pod: RunningPod) -> Iterator[str]:
     yield _amounts(pod.resources)
-    yield f"{pod.application or 'no gang'} in {pod.queue}" if pod.queue else "of another scheduler"
+    owner = f"part of {pod.application}, " if pod.application else ""
+    yield f"{owner}in queue {pod.queue}" if pod.queue else "of another scheduler"
     yield f"priority {pod.priority}" if pod.priority else ""
     yield "" if pod.user == NOBODY else f"user {pod.user.name}"
     yield "terminating" if pod.is_terminating else ""

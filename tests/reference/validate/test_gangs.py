@@ -43,13 +43,13 @@ TREE = Application(
     [
         (ELASTIC, {"m": 1, "w": 2}, []),
         (ELASTIC, {"m": 1, "w": 4}, []),
-        (ELASTIC, {"m": 1, "w": 1}, ["a/w: 1 of 2 to 4 pods are placed; the gang is admitted, expected 2 to 4"]),
-        (ELASTIC, {"m": 1, "w": 5}, ["a/w: 5 of 2 to 4 pods are placed; the gang is admitted, expected 2 to 4"]),
-        (ELASTIC, {"w": 2}, ["a/m: 0 of 1 pods are placed; the gang is admitted, expected 1"]),
+        (ELASTIC, {"m": 1, "w": 1}, ["a/w: 1 pod is placed, but the gang needs 2 to 4"]),
+        (ELASTIC, {"m": 1, "w": 5}, ["a/w: 5 pods are placed, but the gang needs 2 to 4"]),
+        (ELASTIC, {"w": 2}, ["a/m: 0 pods are placed, but the gang needs 1"]),
         (ROLES, {"m": 1, "w": 3}, []),
         (ROLES, {"m": 1, "w": 5}, []),
-        (ROLES, {"m": 1, "w": 2}, ["a: 3 pods are placed; the gang is admitted, expected at least 4"]),
-        (ROLES, {"w": 5}, ["a/m: 0 of 1 pods are placed; the gang is admitted, expected 1"]),
+        (ROLES, {"m": 1, "w": 2}, ["a: 3 pods are placed, but the gang needs at least 4"]),
+        (ROLES, {"w": 5}, ["a/m: 0 pods are placed, but the gang needs 1"]),
         (TREE, {"m": 1, "x": 2}, []),
         (TREE, {"m": 1, "y": 1, "z": 1}, []),
         (TREE, {"m": 1, "x": 2, "y": 3, "z": 1}, []),
@@ -66,7 +66,7 @@ TREE = Application(
         (
             TREE,
             {"m": 1, "x": 1, "y": 1, "z": 1},
-            ["a/x: 1 of 2 pods are placed; the gang is admitted, expected 2"],
+            ["a/x: 1 pod is placed, but the gang needs 2"],
         ),
     ],
 )
