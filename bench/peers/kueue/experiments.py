@@ -78,7 +78,7 @@ def _workload_of(job: Object) -> Object:
 def main() -> None:
     """Print the outcome of the example, and the admissions and evictions of each finding."""
     documents = (each for path in sorted(EXAMPLE.glob("*.yaml")) for each in yaml.safe_load_all(path.read_text()))
-    example = [item for each in documents for item in each.get("items", [each])]
+    example = [item for each in documents for item in each.get("items", [each]) if item["kind"] != "ConfigMap"]
     with api_server() as plane:
         for each in example:
             if each["kind"] in ("Namespace", "Job"):
