@@ -51,7 +51,8 @@ def standing_in_for(helper: FunctionType, call: Callable[..., Any]) -> FunctionT
 
 def original[T](value: T) -> T:
     """Return the helper for which ``value`` stands in, or else ``value``. Whatever inspects a function wants that."""
-    if type(value) is FunctionType and value.__code__.co_name == "stand_in" and value.__globals__ is globals():
+    function: Any = value
+    if type(value) is FunctionType and function.__code__.co_name == "stand_in" and function.__globals__ is globals():
         return cast(T, vars(value)["__wrapped__"])
     return value
 

@@ -33,7 +33,7 @@ class Cache:
 
     def __init__(self, source: str) -> None:
         self._file = Path(cache_from_source(source)).with_suffix(".translated")
-        self._key: tuple[object, ...] | None = None
+        self._key: tuple[str | int, ...] | None = None
         self._translations: dict[CodeType, CodeType] = {}
         self._has_news = False
         with contextlib.suppress(OSError, EOFError, ValueError, TypeError):  # a missing or damaged file is empty
@@ -57,7 +57,7 @@ class Cache:
         draft = self._file.with_suffix(f".{os.getpid()}")
         with contextlib.suppress(OSError):
             try:
-                draft.write_bytes(marshal.dumps((self._key, self._translations)))
+                draft.write_bytes(marshal.dumps((self._key, tuple(self._translations.items()))))
                 draft.replace(self._file)
             finally:
                 draft.unlink(missing_ok=True)

@@ -6,7 +6,7 @@ import functools
 import operator
 from collections.abc import Callable, Mapping
 from types import FunctionType, MethodType, SimpleNamespace
-from typing import Any, Final
+from typing import Any, Final, cast
 
 from gangproof.runtime.owners import Owner, owner_of
 from model.language.data.base import Handle, ReadOnly
@@ -248,7 +248,7 @@ def flattened(whole: Any, shape: tuple[Any, ...] | None) -> list[Any]:
 def item(owner: Any, index: Any) -> Any:
     """Return ``owner[index]``."""
     if isinstance(owner, VariableBase | Table):
-        cell = value(owner[index])
+        cell = value(cast(Any, owner)[index])
         current().cells[id(cell)] = cell, owner
         return cell
     if isinstance(owner, Either):
