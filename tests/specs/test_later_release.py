@@ -19,14 +19,14 @@ ADDED = """
     pauses = m.variable("pauses", App, range(2), init=0)
 
     @m.action
-    def pause(a: App) -> None:
-        require(state[a] == AppState.NEW, pauses[a] == 0, any_(has_room(n) & (load(n) == 0) for n in Node))
+    def pause(a: App):
+        require(state[a] == AppState.NEW, pauses[a] == 0, any(has_room(n) and load(n) == 0 for n in Node))
         state[a] = AppState.PAUSED
         pauses[a] += 1
 
     @m.always
-    def few_pauses() -> Expr:
-        return all_(pauses[a] <= 1 for a in App)
+    def few_pauses():
+        return all(pauses[a] <= 1 for a in App)
 """
 
 
@@ -61,7 +61,7 @@ def later(tmp_path_factory):
     design = changed_copy(ROOT, root)
     rewrite(design, r"    REJECTED = 6\n", r"\g<0>    PAUSED = 99\n")
     rewrite(design, r"(?=\n    @m.always\n)", ADDED)
-    rewrite(design, r"def used\(.*?return ", r"\g<0>sum_(0 * asks[a] for a in App) + ")
+    rewrite(design, r"def used\(.*?return ", r"\g<0>sum(0 * asks[a] for a in App) + ")
     rewrite(design, r"def accepted_runs_or_is_killed\(.*?AppState.KILLED", r"\g<0>, AppState.PAUSED")
     rewrite(root / "gangproof" / "__init__.py", r'__version__ = ".*?"', '__version__ = "99.0.0"')
     return root
