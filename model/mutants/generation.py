@@ -328,8 +328,13 @@ def _mutation(kind: MutationKind, function: str, change: str, at: Location) -> M
     return Mutation(kind, function, change, at.file, at.line)
 
 
-def _instruction(site: Site | None) -> tuple[CodeType, int] | None:
-    return None if site is None else _instruction_at(site.call.code, site.offset)
+def _instruction(site: Site | None) -> Hashable:
+    """Identify the place of ``site``. A helper may run both as it stands and translated, so its source is preferred."""
+    if site is None:
+        return None
+    node = _node(site)
+    has_several_operators = isinstance(node, ast.BoolOp) or (isinstance(node, ast.Compare) and len(node.ops) > 1)
+    return _instruction_at(site.call.code, site.offset) if node is None or has_several_operators else node
 
 
 def _instruction_at(code: CodeType, offset: int) -> tuple[CodeType, int]:

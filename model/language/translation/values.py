@@ -128,7 +128,7 @@ def is_infinite(value: object) -> bool:
 
 def note_encoding(*operands: Any) -> None:
     """If what is built from ``operands`` would tell a reader nothing, let listings show the running source instead."""
-    if any(isinstance(operand, ComputedElement | Either | Compound | Handle) for operand in operands):
+    if any(isinstance(operand, ComputedElement | Either | Compound | Handle | Share) for operand in operands):
         if (site := current_site()) is not None and not site.is_construct:
             site.mark_as_construct()
 
