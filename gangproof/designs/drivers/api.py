@@ -105,8 +105,8 @@ def fuzz_driver(
         ...     def perform(self, action, app):
         ...         return [("allocate", app, "node1")] * 5
         >>> result = gangproof.fuzz_driver("gang", Greedy, inputs=20, draws=0)
-        >>> result.failure.message
-        'the scheduler took allocate(app1, node1), which the spec does not allow'
+        >>> result.failure.kind.value
+        'forbidden step'
     """
     deadline = Deadline(time_limit)
     refuse_parameters(spec, parameters)

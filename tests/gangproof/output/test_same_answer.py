@@ -135,7 +135,7 @@ def test_print_and_the_view_say_what_the_command_says(name, function, commands, 
     paragraphs = without_times(out).split("\n\n")
     headline = next(paragraph for paragraph in paragraphs if "\n--" not in paragraph)
     headline = re.sub(r"(?m)^(Details|old|new): .*|\d+ distinct states.*", "", headline)  # a command, and sizes
-    headline = re.sub(r"; --\w.*", "", headline)  # advice on an option is only for the terminal
+    headline = re.sub(r"; --\w.*|To\s[^.]*\s--\w[^.]*\.", "", headline)  # advice on an option is only for the terminal
     clauses = re.split(r"\n|(?<=[A-Z]): ", headline)  # a view may name the spec after the verdict
     warnings = [line.partition(": ")[2] for line in err.splitlines()]
     warnings += re.findall(r"^warning: (.*)", out, re.MULTILINE)
