@@ -76,7 +76,7 @@ def test_every_command_refuses_an_exceeded_quota(command, policy, capsys, monkey
     monkeypatch.setattr(registry, "_LOCATIONS", dict(registry._LOCATIONS))
     register("registered", f"{__name__}:ALL")
     assert call(command, policy) == 1
-    assert "maximum 4" in capsys.readouterr().err
+    assert "maximum of 4" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("command", COMMANDS)
@@ -217,7 +217,11 @@ def test_a_file_that_hangs_while_it_loads_is_stopped(seconds, expected, monkeypa
     ("source", "status", "expected"),
     [
         ("print('{\"placements\": null}')", 0, ""),
-        ('print(\'{"placements": [{"application": "b", "task_group": "w", "node": "n1", "count": 2}]}\')', 1, "2 of 3"),
+        (
+            'print(\'{"placements": [{"application": "b", "task_group": "w", "node": "n1", "count": 2}]}\')',
+            1,
+            "2 pods are placed, but the gang needs 3",
+        ),
         ('print(\'{"placements": [], "eviction": []}\')', 2, "evictions"),
         ("", 2, "printed nothing"),
         ("print('starting')", 2, "starting"),

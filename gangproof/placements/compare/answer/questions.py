@@ -138,7 +138,7 @@ def _by_packing(subject: Subject, losses: Losses) -> Finding:
                 "stays pending, although there is a way to start it ahead of the gangs that come later."
             )
         elif not subject.brief:
-            lost.append(f"{names} could also start, but later gangs might then have to wait.")
+            lost.append(f"{names} could also start, ahead of the gangs that come later.")
     why = [decision_text(decision, gang) for gang, decision in losses.decisions.items()][:1]
     if not (why or subject.result.stranding):
         why = [subject.reason((*packing.gangs, *losses.passed_over)[0])]
