@@ -69,7 +69,9 @@ class Check:
     @property
     def summary(self) -> str:
         """The reason for the outcome, marked if it does not depend on the workload."""
-        return self.result.summary + (" (also for future gangs of a fixed size)" if self.result.by_design else "")
+        return self.result.summary + (
+            " (also for any future gangs that need all their pods)" if self.result.by_design else ""
+        )
 
     def repeats(self, earlier: Iterable[Check]) -> Check | None:
         """Return the earlier check whose violations have the same gangs and reasons, as after a deadlock."""

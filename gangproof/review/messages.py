@@ -10,9 +10,5 @@ def evidence(gang: Diagnosis) -> list[str]:
 
 
 def release_sentence(release: Release | None) -> str:
-    """Say which version of the scheduler the answer is about."""
-    if release is None:
-        return ""
-    if release.running is None:
-        return f"The input shows no version of {release.system}, so it is modelled as {release.modelled}."
-    return f"The cluster runs {release}."
+    """Say which version of the scheduler the answer is about, if it has a scheduler."""
+    return release.sentence() if release else ""

@@ -180,5 +180,6 @@ class Contents:
                 return
             metadata = source.get("metadata")
             place = (metadata.get("name") if metadata else None) or source
-            raise place.invalid(f"node {node.name!r} is defined twice (first at {first.location})")
+            advice = "If the input holds two versions of a cluster, pass only one of them"
+            raise place.invalid(f"node {node.name!r} is defined twice (first at {first.location}). {advice}")
         self.nodes[node.name], self.node_fields[node.name] = node, source

@@ -11,6 +11,7 @@ that follows from the scheduler's rules is in doubt there, and so are violations
 """
 
 import enum
+import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
@@ -132,6 +133,13 @@ class Release:
     def __str__(self) -> str:
         runs = self.running or "(version unknown)"
         return f"{self.system} {runs}, modelled as {self.modelled}"
+
+    def sentence(self) -> str:
+        """Say which version of the scheduler an answer is about."""
+        modelled = f"commit {self.modelled}" if re.match(r"[0-9a-f]{8}\b", self.modelled) else self.modelled
+        if self.running is None:
+            return f"The input shows no version of {self.system}, so it is modelled as {modelled}."
+        return f"The cluster runs {self.system} {self.running}, modelled as {modelled}."
 
 
 @dataclass(frozen=True, slots=True)

@@ -166,14 +166,17 @@ def _changes(setting: TriedSetting) -> str:
 
 def _refutation(setting: TriedSetting) -> Block:
     if setting.stopped:
-        result = f"work that started before no longer starts, such as {setting.stopped[0]}"
+        result = f"some work that starts without this change would not start, such as {setting.stopped[0]}"
     else:
         undecided = f"gangproof has no answer for {setting.undecided:,} of {counted(setting.tried, 'random workload')}"
-        result = setting.remaining or undecided
+        result = f"another random workload shows that {setting.remaining}" if setting.remaining else undecided
     changes = list(setting.changes[:_LISTED])
     if more := len(setting.changes[_LISTED:]):
         changes.append(f"make {counted(more, 'more change')}")
-    return Labelled("Not safe" if setting.stopped else "Tried", one_line(f"{', and '.join(changes)}. Then {result}."))
+    return Labelled(
+        f"Rejected as {'unsafe' if setting.stopped else 'not enough'}",
+        one_line(f"If you {', and '.join(changes)}, {result}."),
+    )
 
 
 def _refusal_blocks(draws: Draws) -> Iterator[Block]:

@@ -57,7 +57,9 @@ class OrdinaryWork:
         """Compare with the changed configuration of ``judge``. ``own`` is the whole input after that change."""
         starts = self._starts_under(judge)
         stopped = [self._work[position] for position in self._starts if position not in starts]
-        beside = " beside a service" if any(self._work[position].is_service for position in starts) else ""
+        beside = (
+            " while a long-running service runs" if any(self._work[position].is_service for position in starts) else ""
+        )
         names = [self._drawer.in_words(gang) for gang in self._drawer.largest_gangs if judge.obstacle(gang)]
         names += [self._drawer.in_words(gang) + beside for gang in stopped if not gang.is_service]
         names += [self._drawer.in_words(gang) for gang in stopped if gang.is_service]

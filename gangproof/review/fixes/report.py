@@ -61,14 +61,14 @@ def _durability(fix: Fix) -> Iterator[str]:
 
 def _harms(fix: Fix) -> Iterator[str]:
     if fix.loses:
-        yield f"This change leaves {counted(len(fix.loses), 'gang')} worse off: {series(fix.loses, 3)}."
+        yield f"The following change leaves {counted(len(fix.loses), 'gang')} worse off: {series(fix.loses, 3)}."
     if fix.deleted_pods:
-        yield f"The change deletes {counted(fix.deleted_pods, 'running pod')}."
+        yield f"The following change deletes {counted(fix.deleted_pods, 'running pod')}."
     for question, _, after in fix.verdicts:
         if question in fix.worsens:
-            yield f"With this change, the check '{question.title}' becomes {after.name}."
+            yield f"With the following change, the check '{question.title}' becomes {after.name}."
     if fix.at_risk:
-        yield f"With this change, {series(fix.at_risk, 3)} may have to wait for work that may never end."
+        yield f"With the following change, {series(fix.at_risk, 3)} may have to wait for work that may never end."
 
 
 def _costs(fix: Fix) -> Iterator[str]:

@@ -21,9 +21,7 @@ from reference.errors import one_line, series
 
 _SHOWN: Final = 5
 _LISTED: Final = 10
-_NEXT_STEP: Final = (
-    "To search for a fix, run gangproof review with --fixes DIR on the snapshot and any files that you submit."
-)
+_NEXT_STEP: Final = "To search for a fix, run gangproof review --fixes DIR on the same manifests."
 _NO_EFFECT: Final = "gangproof found no other effect on a gang or a check."
 _SOURCES: Final = {"file": "the file", "finished_jobs": "finished jobs in the snapshot", "deadline": "deadlines"}
 

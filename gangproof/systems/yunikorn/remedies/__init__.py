@@ -93,7 +93,8 @@ class YuniKornRemedies(Remedies):
         return (
             "Give each gang a shorter timeout, as with placeholderTimeoutInSeconds=60 gangSchedulingStyle=Hard in its "
             "annotation yunikorn.apache.org/schedulingPolicyParameters, and submit a gang again if it fails. "
-            "Gangs then block each other for a minute, but one that holds a part and waits for longer fails too."
+            "A deadlock then lasts only a minute. However, any gang that has some of its pods and waits over a minute "
+            "for the rest fails too."
         )
 
     def _application_limit(self, *, for_future_gangs: bool) -> Iterator[Setting]:
