@@ -4,6 +4,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from gangproof.output.document import Block, Code, Details, Hint, Lines, Medium, Only, Section, Status, Table
 from gangproof.runtime.english import counted
+from model.language.terms.properties import NO_FAULT
 from model.results.display.runs import run_of
 from model.results.exclusion import Exclusion
 from model.results.leading import MainVerdict
@@ -99,7 +100,10 @@ def others_text(properties: Sequence[PropertyVerdict]) -> Block:
 def others_hold_text(properties: Iterable[PropertyVerdict], main: Sequence[MainVerdict]) -> Block:
     """Count the properties that hold and have no row among the ``main`` ones."""
     listed = {verdict.name for verdict in main}
-    count = sum(result.outcome is Outcome.HOLDS and result.name not in listed for result in properties)
+    names = [result.name for result in properties if result.outcome is Outcome.HOLDS and result.name not in listed]
+    count = len(names)
+    if listed and count > 1 and set(names) <= set(NO_FAULT):
+        return "The built-in checks hold too: no step puts a variable out of range, or writes it twice."
     other = "other " if listed else ""
     holding = counted(count, f"{other}property holds", f"{other}properties hold")
     return _with_pointer(holding) if count else ""

@@ -172,8 +172,8 @@ def explain(
     """
     if state is None and action is None:
         raise UsageError(
-            "there is nothing to explain. Give `state` to see how a state is reached, "
-            "or `action` to see why a step can or cannot happen"
+            "there is nothing to explain. Give `state`, `action` or both. The first shows how a state is reached, "
+            "and the second why a step can or cannot happen"
         )
     if property is not None and (state is not None or action is None):
         raise UsageError("`property` needs `action`, and cannot be combined with `state`")

@@ -1,6 +1,6 @@
 """The part of the terminal's writer that lays out a run. It is denser than a table, and breaks formulas with care.
 
-Fixed values in this run:
+These values stay the same during the run:
   job1  size 3                                                   the constants
 The steps, and what each one changes:
 1  submit(job1): phase = PENDING                                 the steps
@@ -47,7 +47,7 @@ def constants_text(block: Constants, width: int) -> str:
                 lines += _filled(f"{name}: {entries}", "  ", width)
     for remark in filter(None, (*block.left_out, block.values)):
         lines += _filled(remark, "  ", width)
-    return "\n".join(["Fixed values in this run:", *lines]) if lines else ""
+    return "\n".join(["These values stay the same during the run:", *lines]) if lines else ""
 
 
 def steps_text(block: Steps, width: int) -> str:

@@ -8,19 +8,17 @@ A step that fires and one that is blocked after its loop are told alike.
 """
 
 import itertools
-from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from model.explain.decisions import Part, arguments_of, pick_of
+from model.explain.decisions import Part, pick_of
 from model.explain.edits import CHANGED
 from model.explain.facts import Fact
 from model.language import Action
-from model.language.terms.components import Cell
 from model.results.story import Reason, marked
 from model.results.trace import NamedState, is_generated, named_state, show
-from model.semantics import Instance, Semantics
+from model.semantics import Semantics
 
 _MAX_FACTS: Final = 4
 """Of one pass. With the next two limits, a step takes at most a screen."""
@@ -35,7 +33,6 @@ class Notes:
 
     def __init__(self, semantics: Semantics) -> None:
         self._semantics = semantics
-        self._cells = {semantics.machine.show_cell(cell): cell for cell in semantics.cells}
 
     def has_writes_by_pass(self, parts: list[Part]) -> bool:
         """Return whether a loop has written something, in few enough passes for the notes to show all writes."""
@@ -71,17 +68,10 @@ class Notes:
         if more := len(left_out):
             yield Reason(0, f"and {more} more {'round' if more == 1 else 'rounds'} of the step's loop")
 
-    def changes(self, before: NamedState, after: NamedState, instance: Instance | None = None) -> str:
-        """Return the new values. The indices of a cell are left out if they are just the arguments of the call."""
+    def changes(self, before: NamedState, after: NamedState) -> str:
+        """Return the new values."""
         changed = {name: value for name, value in after.items() if before[name] != value and not is_generated(name)}
-        cells = {name: self._cells[name] for name in changed if name in self._cells}
-        counts = Counter(cell.variable.name for cell in cells.values())
-        short = {
-            name: cell.variable.label
-            for name, cell in cells.items()
-            if instance is not None and counts[cell.variable.name] == 1 and _is_implied(cell, instance)
-        }
-        return few_changes([f"{short.get(name, name)} = {show(value)}" for name, value in changed.items()])
+        return few_changes([f"{name} = {show(value)}" for name, value in changed.items()])
 
     def _written(self, part: Part) -> str:
         size = len(self._semantics.cells)
@@ -157,10 +147,3 @@ def _without_repeats(action: Action, parts: list[Part]) -> Iterator[Part]:
         inherited = [fact for fact in new if not fact.is_edit_of(action)]
         left_out = sorted(inherited, key=lambda fact: fact.is_constant)[_MAX_FACTS:]
         yield replace(part, facts=[fact for fact in new if fact not in left_out][: 3 * _MAX_FACTS])
-
-
-def _is_implied(cell: Cell, instance: Instance) -> bool:
-    """Return whether the arguments of a call name one element of each sort of ``cell``, and that is its index."""
-    arguments = arguments_of(instance)
-    indices = zip(cell.variable.sorts, cell.indices, strict=True)
-    return all([raw for domain, raw in arguments if domain is sort] == [index] for sort, index in indices)

@@ -200,8 +200,7 @@ class _Teller:
         return rows
 
     def _changes(self, first: int, last: int) -> str:
-        instance = self._run.instances[last - 1]
-        return self._notes.changes(self._named[first - 1], self._named[last], instance) or "nothing changes"
+        return self._notes.changes(self._named[first - 1], self._named[last]) or "nothing changes"
 
     def _row(self, number: int, *, is_explained: bool, is_notable: bool) -> Row:
         step, action = self._run.trace.steps[number - 1], self._action(number)

@@ -28,7 +28,7 @@ class Exclusion:
         if self.switches:
             return "If the design is not meant for that setting, add this to the command:"
         how = "begin its function with this line" if self.line else "pass this condition to --assume"
-        return f"If the design is not meant for such values, {how}:"
+        return f"If the design is not meant for such values, {how}, so that gangproof skips them:"
 
     @property
     def code(self) -> str:

@@ -96,7 +96,7 @@ def _breaks(trial: Trial) -> str:
 def _trial(mutant: Mutant, trial: Trial) -> Iterator[Block]:
     """Yield the source, the fault and the trace of one mutant."""
     parameters = {name: shown(value) for name, value in mutant.parameters.items()}
-    lines = [
+    lines: list[Block] = [
         heading(trial.spec, parameters, trial.about),
         Headline(f"The mutant {trial.name} {_FATES[trial.fate]} {trial.told.name} ({trial.told.how})."),
         f"It stands for {trial.report}: {trial.source}"

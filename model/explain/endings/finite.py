@@ -47,7 +47,9 @@ def deadlock(narrator: Narrator) -> Ending:
     heading = narrator.heading(lambda names: f"No action can happen {place_of(run.last, names)}")
     obstacles = [Reason(0, f"{run.semantics.call(call.instance)}: {call.obstacles[0]}") for call in calls]
     evidence = heading.evidence(BUILT_IN_CLAIMS.get(run.trace.violated, ""), first_few(obstacles, MAX_REASONS))
-    return Ending(evidence, block(evidence.heading, narrator.what_blocks(calls)), is_stuck=True)
+    closest = narrator.what_blocks(calls)
+    lines = block(f"{evidence.heading}. For example" if closest else evidence.heading, closest)
+    return Ending(evidence, lines, is_stuck=True)
 
 
 def broken_claim(narrator: Narrator, claim: Property) -> Ending:

@@ -183,7 +183,7 @@ def test_a_spec_that_leaves_everything_to_check_has_no_theorem():
     def left_to_check():
         return launcher().main(*MAIN, prove=False)
 
-    with pytest.raises(UsageError, match="check"):
+    with pytest.raises(UsageError, match="no main property"):
         gangproof.prove(left_to_check, any_values=True)
 
 

@@ -6,6 +6,7 @@ import pytest
 
 import gangproof
 from gangproof.cli import run as command
+from gangproof.output.text import to_text
 from model.language import (
     Machine,
     Sort,
@@ -112,7 +113,7 @@ def test_an_earlier_timeout_names_the_limit_and_the_job_that_counts_twice():
 def test_every_command_words_a_blocked_guard_alike(capsys):
     spec = f"{__file__}:counting"
     assert f"admit(job2) cannot happen, because: {OBSTACLE}" in flat(gangproof.run(counting).why_not("admit", "job2"))
-    for words in (["explain", spec, "--action", "admit(job2)"], ["diff", spec, spec, "--old", "limit=5"]):
+    for words in (["explain", spec, "--action", "admit(job2)"], ["diff", spec, spec, "--old", "limit=5", "--verbose"]):
         command(words)
         assert OBSTACLE in flat(capsys.readouterr().out).rpartition("admit(job2) ")[2], words[0]
 
@@ -269,7 +270,7 @@ def wide(limit: int = 7, lines: int = 1) -> Machine:
 
 @pytest.mark.parametrize("lines", [1, 15])
 def test_diff_cuts_no_line_before_it_differs(lines):
-    text = flat(str(gangproof.diff(wide(7, lines), wide(9, lines))))
+    text = flat(to_text(gangproof.diff(wide(7, lines), wide(9, lines)).document(verbose=True)))
     assert all(f"counter_13 < {limit} " in text for limit in (7, 9))
 
 

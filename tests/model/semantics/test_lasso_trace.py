@@ -94,7 +94,7 @@ def test_table_and_json() -> None:
     assert json.loads(json.dumps(data)) == data
     assert {p["name"]: p["trace_length"] for p in data["properties"]}["every_job_runs_once_open"] == len(found.trace)
     text = to_text(gangproof.check(machine).document(shown="every_job_runs_once_open"))
-    assert "Expected: Jobs that wait in an open shop run at last." in " ".join(text.split())
+    assert "The property says: Jobs that wait in an open shop run at last." in " ".join(text.split())
     assert text.count("--- these steps repeat") == 1
 
 
