@@ -93,12 +93,12 @@ class Inclusion:
         other = "old" if self.side == "new" else "new"
         if self.trace is not None:
             last = f", ending with {self.trace.steps[-1].call}" if self.trace.steps else ""
-            return f"Only the {self.side} spec allows a run of {in_steps(len(self.trace))}{last}"
+            return f"Only the {self.side} spec allows this sequence of {in_steps(len(self.trace))}{last}"
         if self.outcome is Outcome.UNKNOWN:
             return (
                 f"gangproof cannot tell whether the {other} spec allows every run of the {self.side} spec: {self.why}"
             )
-        return "The change adds no run" if self.side == "new" else "The change removes no run"
+        return f"The {other} spec can do everything that the {self.side} spec can do"
 
 
 class MostCalls(NamedTuple):

@@ -1,5 +1,6 @@
 """The table of what a run can cost at most, before and after a change: the spec's own costs, and its actions' calls."""
 
+import math
 from collections.abc import Iterable
 from typing import Final
 
@@ -48,6 +49,8 @@ def cost_table(found: DiffRecord, among: str = "", *, prefers_named: bool = Fals
     what = " and ".join(kind for kind, is_shown in kinds.items() if is_shown)
     caption = f"This table shows {what} in the worst case{f', among {among}' if among else ''}:"
     blocks: list[Block] = [caption if shown else "", table(shown)]
+    if not among and (ended := [name for name in actions if figures[name].increase == -math.inf]):
+        blocks.insert(0, f"After the change, {listed(ended)} can no longer repeat for ever.")
     if others := [name for name in actions if name not in shown]:
         more = counted(len(others), "other action")
         how = Hint(f"The table omits {more}", command="For all, add --json", python="For all, see most_calls")

@@ -133,7 +133,7 @@ def _why_vacuous(result: DriverRecord, where: str) -> str:
 
 def _passed(result: DriverRecord) -> str:
     # With `sought`, no step was urgent, and no other property was checked.
-    claim = f"does not violate {result.sought}" if result.sought else f"follows {result.spec}"
+    claim = f"does not violate {result.sought}" if result.sought else f"follows the spec {result.spec}"
     sentences = [f"PASSED: {result.driver} {claim} for {_inputs(result)}{_sizes(result)}."]
     if result.declined and not result.sought:
         sentences.append(f"The driver declined every {listed_briefly(result.declined)}.")

@@ -48,7 +48,7 @@ def _extent(found: AnySize, proof: Proof) -> str:
     """Return the sizes and values that a proof for any value covers, and what stays fixed."""
     parts = [covered_text(found)]
     if fixed := _fixed_text(found, proof):
-        parts.append(f"with {fixed} fixed")
+        parts.append(f"and only with {fixed}")
     return ", ".join(filter(None, parts)) + _unbounded_liveness(proof)
 
 

@@ -36,7 +36,7 @@ def test_the_answer_names_the_open_values(capsys: pytest.CaptureFixture[str]) ->
     assert [(value["name"], value["least"]) for value in told["any_size"]["values"]] == [("quota", 1), ("size", 1)]
     assert run(list(arguments)) == 0
     claim = " ".join(capsys.readouterr().out.split("\n\n")[0].split())
-    assert all(part in claim for part in ("every quota", "capacity=2 fixed"))
+    assert all(part in claim for part in ("every quota", "only with capacity=2"))
     assert "assuming" not in claim
 
 
