@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import codecs
 import json
+import os
 import sys
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
@@ -41,9 +42,17 @@ def _indented(answer: object, *, ensure_ascii: bool) -> str:
     return json.dumps(answer, indent=2, ensure_ascii=ensure_ascii)
 
 
+def _streams_are_merged() -> bool:
+    """Return whether the output and the errors go to one file or pipe, as after ``2>&1``."""
+    try:
+        return os.path.sameopenfile(sys.stdout.fileno(), sys.stderr.fileno())
+    except OSError, ValueError, AttributeError:  # a stream is closed, or is no file
+        return False
+
+
 def warn(warnings: Sequence[object], caveats: Iterable[Caveat] = ()) -> None:
-    """Print each warning on stderr. On a terminal, leave out the caveats that the answer shows."""
-    shown = {each.text for each in caveats} if sys.stdout.isatty() else set()
+    """Print each warning on stderr. Leave out the caveats that the answer shows, if both go to one reader."""
+    shown = {each.text for each in caveats} if sys.stdout.isatty() or _streams_are_merged() else set()
     for each in warnings:
         if str(each) not in shown:
             print_message(f"warning: {each}")

@@ -95,7 +95,7 @@ def unread_warnings(
     if likely:
         text += f". You may mean {column_option(file, likely, prefix)}"
     listed = ",".join(re.sub(r"[\s,=()]+", "_", column).strip("_") for column in columns)  # so it needs no quotes
-    text += f". If {'it changes' if is_one else 'they change'} nothing, add "
+    text += f". If {'the column does' if is_one else 'the columns do'} not affect placement, add "
     return [input_warning(text + column_option(file, {IGNORE: listed}, prefix), file, max(head.line, 1))]
 
 

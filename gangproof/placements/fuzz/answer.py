@@ -138,7 +138,7 @@ def _headline(result: FuzzRecord) -> str:
         return f"PASSED: {result.policy} keeps the rules in all {tested} with {DESCRIPTION}."
     if result.resources_only:
         return f"PASSED with resources alone: {result.policy} starts whole gangs on nodes with room in {tested}."
-    return f"PASSED: {result.policy} keeps the rules in {tested}."
+    return f"PASSED: {result.policy} keeps the placement rules, such as capacities and quotas, in {tested}."
 
 
 def _fault_text(policy: str, failure: Trial) -> str:
@@ -159,19 +159,22 @@ def _gap_sentence(gap: Gap) -> str:
     if not gap.suboptimal:
         return f"The policy starts as much as the optimum in all {sample} that were compared."
     return (
-        f"In {gap.suboptimal:,} of {sample}, the optimum starts more, because it may also choose other gangs. "
+        f"In {gap.suboptimal:,} of {sample}, more would start if the order of the gangs could change too. "
         f"The policy falls short by {percent(gap.mean)} on average, and by {percent(gap.worst)} at worst."
     )
 
 
 def _packing_sentence(packing: Packing) -> str:
     """Return how often better packing would start more, or other gangs."""
-    examined = f"The solver also examined {packing.compared:,} of the clusters."
+    examined = (
+        "To measure how well the policy packs, gangproof compared it with the best possible placement in "
+        f"{packing.compared:,} of the clusters. A loss there is no violation."
+    )
     if not (packing.with_packing_loss or packing.with_passed_over):
-        return f"{examined} It found no case in which a better choice of nodes would start more work."
+        return f"{examined} A better choice of nodes would not start more work in any of them."
     assumed = " That assumes that the policy takes gangs in order of submission." if packing.is_order_assumed else ""
     return (
-        f"{examined} In {packing.with_packing_loss:,}, a better "
+        f"{examined} In {packing.with_packing_loss:,} of them, a better "
         f"choice of nodes would start more work. In {packing.with_passed_over:,}, the policy passed over a gang that "
         f"could have started.{assumed}"
     )
@@ -214,7 +217,10 @@ def _notes(result: FuzzRecord) -> Iterator[str]:
             "cordons, limits on pods per node, priorities, partly placed gangs, and all optional features."
         )
     elif names and not result.exhaustive:
-        yield f"The clusters leave out the features that the policy does not declare as supported: {', '.join(names)}."
+        yield (
+            "The test leaves out the optional rules that the policy does not list in its option `features`: "
+            f"{', '.join(names)}."
+        )
 
 
 def _failure_tables(failure: Trial) -> Iterator[Table]:

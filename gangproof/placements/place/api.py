@@ -58,7 +58,8 @@ def _with_objective_named(caveat: Caveat, objectives: Sequence[str]) -> Caveat:
             earlier = without_resource(decisive(objectives or DEFAULT))
             names = (name, *earlier) if name == "priority" else (*earlier, name)
             text = (
-                f"this placement ignores the {caveat.subject}; to include that, use the objectives `{','.join(names)}`"
+                f"this placement ignores the {caveat.subject}; to include that, set --objective (in Python, "
+                f"objectives) to `{','.join(names)}`"
             )
             return replace(caveat, text=text)
     return caveat

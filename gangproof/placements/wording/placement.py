@@ -148,4 +148,4 @@ def validation_line(has_unapplied_manifests: bool) -> Block:
 
 def release_line(release: Release | None) -> Block:
     """Return a last paragraph that names the running and the modelled release."""
-    return Labelled("release", str(release)) if release else ""
+    return release.sentence() if release else ""

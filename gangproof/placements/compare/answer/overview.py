@@ -62,7 +62,9 @@ def _outcome(result: PolicyResult, *, is_varied: bool) -> tuple[int, str, str]:
         return 5, "fall", "short of the optimum"
     if result.worst_gap > result.gap:
         return 6, "fall", "short of the optimum if random ties between nodes go badly"
-    is_open = losses is None or losses.may_have_loss or result.gap or result.is_cut_short or result.doubts
+    if result.doubts:
+        return 7, "give", "an uncertain result, because it is unknown whether some gangs start"
+    is_open = losses is None or losses.may_have_loss or result.gap or result.is_cut_short
     if is_open or not result.all_ties_tried:
         return 7, "show", "no loss, but that is not proved"
     return 8, "lose", "nothing" + ", once a timeout has passed" * bool(result.after_timeouts)

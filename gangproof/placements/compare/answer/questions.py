@@ -71,7 +71,7 @@ def _of_placement(subject: Subject) -> Finding:
     if found.lost and doubts.keys().isdisjoint(waiting):
         return found
     if doubts:
-        return Finding(["That is unknown, because gangproof cannot predict every gang."], [doubt_text(result)])
+        return Finding(["That is unknown, because gangproof could not use all of the input."], [doubt_text(result)])
     if losses.held_back_loss and losses.held_back_loss.value:
         return _by_rules(subject, losses)
     if result.standing.falls_short:
@@ -265,7 +265,7 @@ def _verdict(subject: Subject, losses: Losses, *, is_qualified: bool) -> str:
         return "Nothing, as long as the running pods stay where they are."
     ties = "" if result.all_ties_tried else f", if ties between nodes are broken {subject.tie_rule}"
     if result.placement.pending:
-        return f"Nothing{ties}. No other choice of nodes or order of the gangs does better."
+        return f"Nothing compared with the best possible placement{ties}."
     return f"All gangs start{ties}." if is_qualified else f"Nothing. {result.name} reaches the optimum{ties}."
 
 

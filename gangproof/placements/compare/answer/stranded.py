@@ -72,6 +72,9 @@ def _shortage_text(subject: Subject, gang: str, resource: str, shortage: Shortag
     if shortage.lacking:
         names = (resource_name(name, subject.cluster.system) for name in (shortage.lacking, *shortage.also_lacking))
         room += f", for lack of {' or '.join(names)}"
+    if not (shortage.places or shortage.lacking) and shortage.nodes > 1:
+        idle = resource_noun(resource)
+        return f"{gang} needs {pods}. None of the {shortage.nodes:,} nodes with idle {idle} has room for such a pod."
     return f"{gang} needs {pods}. {nodes} {'has' if shortage.nodes == 1 else 'have'} room for {room}."
 
 
