@@ -238,7 +238,7 @@ def _remark(result: Result, found: Sequence[ReportedProblem]) -> str:
             return f"probably holds, as it did in {orders} of events, but there is no proof"
         return f"no violation in {orders} of events, which is too few to judge"
     if result.verdict is Verdict.HOLDS:
-        return "also for any future gangs that need all their pods" if result.by_design else ""
+        return "also for future gangs that need all their pods" if result.by_design else ""
     return result.summary
 
 

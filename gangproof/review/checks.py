@@ -70,7 +70,7 @@ class Check:
     def summary(self) -> str:
         """The reason for the outcome, marked if it does not depend on the workload."""
         return self.result.summary + (
-            " (also for any future gangs that need all their pods)" if self.result.by_design else ""
+            " (also for future gangs that need all their pods)" if self.result.by_design else ""
         )
 
     def repeats(self, earlier: Iterable[Check]) -> Check | None:
