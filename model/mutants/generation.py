@@ -328,7 +328,7 @@ def _mutation(kind: MutationKind, function: str, change: str, at: Location) -> M
     return Mutation(kind, function, change, at.file, at.line)
 
 
-def _instruction(site: Site | None) -> Hashable:
+def _instruction(site: Site | None) -> ast.AST | tuple[CodeType, int] | None:
     """Identify the place of ``site``. A helper may run both as it stands and translated, so its source is preferred."""
     if site is None:
         return None
