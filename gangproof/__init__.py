@@ -21,7 +21,7 @@ from gangproof.runtime import shared_names as _shared_names
 from gangproof.runtime.errors import explain_platform
 from gangproof.runtime.shadowing import explain_shadowing
 
-__version__ = "0.13.0"
+__version__ = "0.14.0"
 
 # Our engines are top-level packages with common names: `model`, `reference` and `specs`. This import hook lets a user's
 # own module of such a name be imported beside ours.
