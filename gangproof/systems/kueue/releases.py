@@ -168,9 +168,11 @@ _HOW_TO_NAME: Final = (
 
 def _with_newest_rules(cluster: Cluster) -> Cluster:
     version, settings = version_of(_NEWEST), cluster.settings.kueue or KueueSettings()
+    # Known gap: a doubt about this rule would keep the search for fixes from finding a Topology that ends with hosts.
+    gates = feature_gates(None, version) | {"TASNodeFeasibilityForAllLevels": False}
     newest = replace(
         settings,
-        changes=changes_of(version, feature_gates(None, version)),
+        changes=changes_of(version, gates),
         prefers_viable_flavors=version in KUEUE_PREFERS_VIABLE_FLAVORS,
     )
     return replace(cluster, settings=replace(cluster.settings, kueue=newest))

@@ -1,6 +1,7 @@
 """Answers follow the release that runs up to the last compared patch, and are in doubt beyond it."""
 
 import json
+from pathlib import Path
 
 import pytest
 
@@ -230,14 +231,15 @@ def version_label(version):
 
 
 @pytest.mark.parametrize(
-    ("first_cpus", "version", "expected"),
-    [(6, None, "unknown"), (6, "0.17.8", "never"), (6, "0.21.2", "starts"), (4, None, "starts")],
+    ("version", "starting", "unsure"),
+    [(None, "vision/job-detect", 2), ("0.17.8", "vision/job-detect", 0), ("0.21.2", "vision/job-segment", 0)],
 )
-def test_without_a_version_a_gang_is_unknown_only_if_the_releases_differ(file, first_cpus, version, expected):
-    cpus = {"a1": first_cpus, "a2": 8 - first_cpus, "b1": 4, "b2": 4}
-    nodes = [node(name, cpu=cpu, rack=name[0], pool="a") for name, cpu in cpus.items()]
-    gang = job(pods=2, annotations={"kueue.x-k8s.io/podset-required-topology": "rack"})
-    assert outlook(file(*nodes, *racks(), gang, *([version_label(version)] if version else []))) == expected
+def test_without_a_version_a_gang_is_unknown_only_if_the_releases_differ(file, version, starting, unsure):
+    example = Path(__file__).parents[3] / "examples" / "kueue-cohort"
+    paths = [example / f"{name}.yaml" for name in ("nodes", "queues", "workloads")]
+    result = gangproof.schedule([*paths, *([file(version_label(version))] if version else [])])
+    assert set(result.placement.admitted) == {"language/tokenize", starting}
+    assert len(result.doubts) == unsure
 
 
 @pytest.mark.parametrize(("release", "chosen"), [("0.20.5", "a1"), ("0.20.6", "b1")])
