@@ -329,7 +329,8 @@ class _Validator:
                 yield Violation(
                     Rule.MAX_APPLICATIONS,
                     queue.name,
-                    f"{len(new)} gangs placed{beside}, at most {queue.max_applications} allowed",
+                    f"{len(new)} {'gang' if len(new) == 1 else 'gangs'} placed{beside}, at most "
+                    f"{queue.max_applications} allowed",
                 )
 
     def reserved(self) -> Iterator[Violation]:
