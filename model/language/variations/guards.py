@@ -7,7 +7,7 @@ import contextlib
 import enum
 import functools
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -19,6 +19,7 @@ from model.language.terms.definitions import as_written
 from model.language.terms.expressions import Expr, Let, Op, Symbol
 from model.language.terms.tracing import Guard
 from model.language.terms.walking import in_text
+from model.language.variations.spelling import in_plain_python
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
@@ -181,9 +182,14 @@ def _by_source(action: Action, text: str) -> list[_Candidate]:
         return []
     if named := [each for each in _whole_guards(action) if text == each.guard.name]:
         return named
-    wanted = _tokens(text)
-    whole = [(each, _tokens(guard_text(each.guard))) for each in _whole_guards(action)]
-    parts = [(each, _tokens(guard_text(each.guard))) for each in _operands(action)]
+    return _matching(action, text, _tokens) or _matching(action, text, _plain_tokens)
+
+
+def _matching(action: Action, text: str, tokens: Callable[[str], str]) -> list[_Candidate]:
+    """Return the conditions whose source is ``text``, or else those whose source contains it."""
+    wanted = tokens(text)
+    whole = [(each, tokens(guard_text(each.guard))) for each in _whole_guards(action)]
+    parts = [(each, tokens(guard_text(each.guard))) for each in _operands(action)]
     return (
         [each for each, source in whole if wanted == source]
         or [each for each, source in parts if wanted == source]
@@ -248,6 +254,10 @@ def _tokens(text: str) -> str:
     with contextlib.suppress(SyntaxError, ValueError):
         text = ast.unparse(ast.parse(text.strip(), mode="eval"))
     return _words(text)
+
+
+def _plain_tokens(text: str) -> str:
+    return _words(in_plain_python(text))
 
 
 def _words(text: str) -> str:
