@@ -118,7 +118,7 @@ def unlimited():
 def test_a_counterexample_has_its_sentence_then_its_picture_then_its_formula(unlimited, result):
     html = result(unlimited)._repr_html_()
     assert html.index("The queue never exceeds its quota.") < html.index("<img") < html.index("total() = 4")
-    assert len(re.findall(r"violates|is violated|breaks it", html)) == 1
+    assert len(re.findall(r"violates|is violated|breaks the property", html)) == 1
 
 
 def test_printed_results_have_short_lines_and_the_steps(unlimited):

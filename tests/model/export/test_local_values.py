@@ -267,7 +267,7 @@ def test_a_guard_after_a_loop_is_part_of_enabled(spec):
     assert explore(machine).outcome is Outcome.HOLDS
     assert breadth_first.explore(machine).violated == {}
     assert disagreement_of_bounded(machine, ["pairs_start", "deadlock_free"], expected(machine), 3) is None
-    assert "before - free = 1 < 2, midway" in repr(after_submitting(machine, "job1").why_not("cycle"))
+    assert "before - free = 1, which is less than 2, midway" in repr(after_submitting(machine, "job1").why_not("cycle"))
 
 
 def test_a_false_guard_does_not_hide_a_fault_before_it(spec):
@@ -421,5 +421,5 @@ def test_an_explanation_shows_only_the_arguments_of_a_call(spec, helper, call, s
 def test_why_not_explains_the_first_failing_guard_and_lists_the_others(spec):
     machine = spec("require(free == 2, free < 1, (charged > 0) | (free == 0))\ncharged.next = 1")()
     found = gangproof.run(machine).why_not("cycle")
-    assert found.summary == ((0, "free = 2 >= 1"), (0, "charged = 0"))
+    assert found.summary == ((0, "free = 2, which is not less than 1"), (0, "charged = 0"))
     assert found.reasons == (*found.summary, (0, "free = 2, not 0"))

@@ -498,5 +498,5 @@ def test_the_answer_has_neither_numbers_of_the_specs_steps_nor_advice_on_fairnes
     assert "quota_holds is violated after pods_up(gang2):" in str(play(Flawed, flaw))
     looping = gangproof.check(retrying, only="failures_stop")
     text = str(play(Failing, looping, retrying, options={"failures": 10**6}))
-    assert "fail() is taken again and again." in text
+    assert "fail() happens again and again." in text
     assert "forced" not in text
