@@ -4,6 +4,7 @@ import pytest
 
 import gangproof
 from model.language import SpecError
+from model.language.storage.digest import digest
 from model.language.variations.spelling import in_plain_python
 
 
@@ -20,16 +21,17 @@ def test_core_words_are_spelt_in_python(core, plain):
     assert in_plain_python(core) == in_plain_python(plain)
 
 
-def guards_of_launch(machine):
-    return next(action.guards for action in machine.actions if action.name == "launch")
+def with_other_guard(guard):
+    new = gangproof.vary("reservation")
+    return new.replace_guard("launch", guard, lambda: new.state.used() == 0)
 
 
 def test_a_guard_of_a_plain_design_is_selected_in_core_words():
-    before = guards_of_launch(gangproof.machine("reservation"))
-    new = gangproof.vary("reservation").remove_guard("launch", "any_(lacks_placeholders(a) for a in App)")
-    assert [guard.at for guard in guards_of_launch(new)] == [before[0].at]
+    in_core_words = with_other_guard("any_(lacks_placeholders(a) for a in App)")
+    assert digest(in_core_words) == digest(with_other_guard("any(lacks_placeholders(a) for a in App)"))
+    assert digest(in_core_words) != digest(gangproof.vary("reservation"))
 
 
 def test_another_condition_selects_nothing():
     with pytest.raises(SpecError):
-        gangproof.vary("reservation").remove_guard("launch", "all_(lacks_placeholders(a) for a in App)")
+        with_other_guard("all_(lacks_placeholders(a) for a in App)")
