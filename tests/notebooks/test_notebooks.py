@@ -42,17 +42,17 @@ PROMISED = {
         r"VIOLATED.*admit\(app3\).*PASSED.*4, 5, 1, 1 \| 4 \| 6 \| 7 .*8, 1 \| 8 \| 1 \| 8 ",
     ],
     "test_your_scheduler": [
-        "VIOLATED: .*exceeds the quota of a queue.*version_1 on the failing cluster: invalid"
+        "VIOLATED: .*than a queue allows.*version_1 on the failing cluster: invalid"
         ".*cluster: valid.*PASSED: version_2",
         "largest_first loses nothing",
     ],
     "volcano_eviction_loop": [
-        "reclaim_stops.*1,221 of 13,608.*fixes reclaim_stops, but breaks deserved_can_be_reclaimed.*HOLDS: the",
+        "reclaim_stops.*fixes reclaim_stops, but breaks deserved_can_be_reclaimed.*1,221 of 13,608.*HOLDS: the",
         "1221 +1221.*1304 +0.*3 +3.*2282 +5152.*0 +0.*121 +2806",
     ],
     "volcano_fair_share": [r"ns2 \| 9 \| 9 ", "11 or 12", "all_jobs_can_end: VIOLATED", "2 +4 +HOLDS.*3 +4 +VIOLATED"],
     "volcano_gang_eviction": [
-        "breaks no_partial_gang_runs.*evictions_are_needed: broken",
+        "breaks no_partial_gang_runs.*broke: evictions_are_needed",
         "fixes no_partial_gang_runs.*fixes evictions_are_needed",
         "proposal: VIOLATED.*HOLDS",
     ],
@@ -66,7 +66,7 @@ PROMISED = {
         "repair .*HOLDS: quota_never_exceeded is proved for any number of gangs.*every.{1,2}size.*quota",
         "fitting .*HOLDS: deadlock_free is proved for any number of gangs",
     ],
-    "your_own_manifests": ["holds 2 of 3 placeholders.*from 4 to 5.*no deadlock: HOLDS.*, 0 regressions"],
+    "your_own_manifests": ["holds 2 of 3 placeholders.*from 4 to 5.*no deadlock: HOLDS.*found 0 regressions"],
 }
 
 
