@@ -32,9 +32,9 @@ PROMISED = {
     "ray_idle_workers": [
         r"HOLDS: every property.*VIOLATED: scaling_stops.*create\(.*could leave the loop",
         r"\*\*VIOLATED:\*\* `scaling_stops`.*repeat for ever.*gangproof.check\(idle_workers, idle_timeout=1\)",
-        "violated at 18, holds at 6.*3 +3 +VIOLATED.*3 +4 +HOLDS",
+        "VIOLATED in 18 and HOLDS in 6.*3 +3 +VIOLATED.*3 +4 +HOLDS",
         r"fixes scaling_stops and every_group_is_created.*require spare\(\) > 0.*keep_needed.*HOLDS",
-        "every property, for all 288 sets of size=1..2 workers=2..3 boot_time=1..6 idle_timeout=1..6, with 2 Group",
+        "every property holds for all 288 .*size=1..2 workers=2..3 boot_time=1..6 idle_timeout=1..6, with 2 groups",
     ],
     "review_a_proposal": [
         "proposal.*HOLDS: .*VIOLATED: quota_never_exceeded.*fixes quota_never_exceeded",
@@ -42,12 +42,11 @@ PROMISED = {
         r"VIOLATED.*admit\(app3\).*PASSED.*4, 5, 1, 1 \| 4 \| 6 \| 7 .*8, 1 \| 8 \| 1 \| 8 ",
     ],
     "test_your_scheduler": [
-        "VIOLATED: .*than a queue allows.*version_1 on the failing cluster: invalid"
-        ".*cluster: valid.*PASSED: version_2",
+        "VIOLATED: .*than a queue allows.*version_1 on the failing cluster: invalid.*cluster: valid.*PASSED: version_2",
         "largest_first loses nothing",
     ],
     "volcano_eviction_loop": [
-        "reclaim_stops.*fixes reclaim_stops, but breaks deserved_can_be_reclaimed.*1,221 of 13,608.*HOLDS: the",
+        "reclaim_stops.*fixes reclaim_stops, but breaks deserved_can_be_reclaimed.*HOLDS: the.*1,221 of 13,608",
         "1221 +1221.*1304 +0.*3 +3.*2282 +5152.*0 +0.*121 +2806",
     ],
     "volcano_fair_share": [r"ns2 \| 9 \| 9 ", "11 or 12", "all_jobs_can_end: VIOLATED", "2 +4 +HOLDS.*3 +4 +VIOLATED"],
