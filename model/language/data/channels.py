@@ -118,7 +118,8 @@ class Channel(NoPythonValue, Handle):
     def receive(self, **fields: Any) -> Message:
         """Take a message out of the channel, and return it. The action can happen only if there is such a message.
 
-        With ``Order.FIFO``, that must be the oldest message. With ``Order.ANY``, gangproof tries each one.
+        If the channel was declared with `Order.FIFO`, only the oldest message can be received. With `Order.ANY`, any
+        message can be received, and gangproof tries each one.
 
         Args:
             fields: Values that the message must have. Read its other fields from the result.
@@ -184,7 +185,8 @@ class Channel(NoPythonValue, Handle):
     def consistent(self) -> Expr:
         """Return whether the variables that store the channel describe a valid list of messages.
 
-        That is true in every reachable state, but a proof may need to be told so.
+        A channel is always valid in the states that the system can reach, but the prover may not know that. If a proof
+        needs this fact, return `line.consistent()` from an `@m.auxiliary` function.
 
         Example:
             @m.auxiliary

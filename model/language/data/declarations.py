@@ -76,10 +76,12 @@ class DataDeclarations:
     def element(self, name: str, sort: Any, over: Any = None, *, init: int | None = None) -> Any:
         """Declare a variable that holds one element of a sort, or None.
 
-        Write it as ``holder.next = j`` or ``holder.next = None``, and with ``over`` as ``host[j] = n``. You can use its
-        value as an index, as in ``size[holder]``. If an action or a property NAME does that while the value is None,
-        the spec violates ``NAME_is_well_defined``. So test for None first, as in
-        ``require(holder is not None, size[holder] < 3)``.
+        To set a variable `holder`, write `holder.next = j` or `holder.next = None`. If you declare it with `over`, it
+        has an index, and you write `host[j] = n`.
+
+        You can use the variable as an index, as in `size[holder]`. Doing that while it is None is an error, which
+        gangproof reports as a violation of `NAME_is_well_defined`, where NAME is the action or the property. So test
+        for None first, as in `require(holder is not None, size[holder] < 3)`.
 
         Args:
             name: The name that answers show.
@@ -98,7 +100,8 @@ class DataDeclarations:
     ) -> FixedMapping[T, S]:
         """Assign to each element of one sort a fixed element of another, such as the queue of each job.
 
-        Compare the result, as in ``home[j] == n``, or use it as an index, as in ``load[home[j]] += 1``.
+        For example, if `home` gives each job its node, then `home[j] == n` tests whether job `j` belongs to node `n`.
+        You can also use `home[j]` as an index, as in `load[home[j]] += 1`.
 
         Args:
             name: The name that answers show.
@@ -114,8 +117,9 @@ class DataDeclarations:
     def named_element[S: Sort](self, name: str, sort: type[S], which: int | str | None = None) -> NamedElement[S]:
         """Give a name to one fixed element of a sort, such as the root of a tree of queues.
 
-        Compare the result, as in ``n == head``, or use it as an index, as in ``pods[j, head]``. ``check --symmetry``
-        exchanges only the other elements of the sort.
+        For example, if `head` names one of the nodes, you can compare a node with it, as in `n == head`, or use it as
+        an index, as in `pods[j, head]`. `check --symmetry`, which treats equal nodes as interchangeable, keeps the
+        named node apart from the others.
 
         Args:
             name: The name that answers show.

@@ -22,8 +22,9 @@ if TYPE_CHECKING:
 def choose_subset[S: Sort](sort: type[S], name: str = "subset") -> SetValue[S]:
     """Return any subset of a sort, which may be empty. gangproof tries every subset.
 
-    A run shows one boolean for each element. ``check --symmetry`` does not exchange the elements of this sort, and a
-    proof covers only one size of it.
+    When gangproof prints a step, it shows the subset as true or false for each element, such as each job. Choosing a
+    subset of the jobs has two costs: `check --symmetry` no longer treats the jobs as interchangeable, and a proof
+    covers only one number of jobs.
 
     Args:
         sort: The sort.

@@ -50,14 +50,19 @@ def in_order(*domains: type[Sort] | range) -> Iterable[Any]: ...
 def in_order(*domains: Any, key: Any = None, where: Any = None) -> Iterable[Any]:
     """Loop over elements so that each pass sees the writes of the earlier passes. This is the core's ``for``.
 
-    The elements and their order are fixed when the loop starts. ``reversed(in_order(...))`` takes them from last to
-    first. Loops can nest, up to 1,000 passes in all, and can stand inside ``when``. If the key changes from pass to
-    pass, as in DRF, loop over ``range(n)``, pick ``j = let(argmin(...))`` in each pass, and write under
-    ``when(~j.is_none())``.
+    `in_order` decides which elements to visit, and in which order, when the loop starts. `reversed(in_order(...))`
+    visits them from last to first. You can nest such loops, up to 1,000 iterations in all, and put them inside `when`.
 
-    The action is still one step, and only its final values must be in range. Within a pass, all writes happen at once.
-    Guards and choices must come before or after the loop. If an index is None in the loop, the step sets the variable
-    ``ACTION_used_none``, which violates ``ACTION_is_well_defined``. A proof covers such a loop only at fixed sizes.
+    Some schedulers sort the jobs again after each decision, as dominant resource fairness (DRF) does. To model that,
+    loop over `range(n)` instead of over the jobs. In each iteration, pick the next job with `j = let(argmin(...))`, and
+    put the assignments under `when(~j.is_none())`, so that they are skipped if no job is left.
+
+    An action with an `in_order` loop is still one step, so a variable may leave its range during the loop if it ends
+    within it. All assignments of one iteration take effect together. Calls of `require` and `choose` must come before
+    or after the loop. A proof covers such a loop only for fixed numbers of elements.
+
+    Using None as an index inside an `in_order` loop is an error. For an action named ACTION, the step then sets the
+    variable `ACTION_used_none`, and gangproof reports a violation of `ACTION_is_well_defined`.
 
     Args:
         domains: An ordered sort, a range or a queue. With several sorts or ranges, the loop takes all combinations.
@@ -130,9 +135,9 @@ def _loop(frame: FrameType, domains: tuple[Any, ...], key: Any, is_taken: Any, *
 def then() -> None:
     """Let the following statements see the writes so far, and write the same variables again. It is still one step.
 
-    If a guard after ``then()`` or after a loop is false, the action cannot happen, and none of its writes take effect.
-    If such a guard reads a value with two conflicting writes, the guard is ignored, and the step violates
-    ``one_write_per_cell``.
+    If a `require` after `then()` or after a loop is false, the whole action does not happen, and its earlier
+    assignments have no effect either. If that `require` reads a value to which the action made two conflicting
+    assignments, gangproof ignores the `require`, and reports the conflict as a violation of `one_write_per_cell`.
 
     Example:
         free.next += 1

@@ -124,7 +124,8 @@ def local(init: Operand, *, over: tuple[type[Sort], ...]) -> Variable[Any]: ...
 def local(init: Operand, *, over: Any = None) -> Any:
     """Return a variable that lasts for one step and is not part of the state, such as a running total.
 
-    As after ``then()``, the following statements see all writes so far.
+    Calling `local` also makes the action's earlier assignments take effect, as `then()` does, so the statements after
+    the call see the new values.
 
     Args:
         init: The initial value, which is an integer, a boolean or an enum member.

@@ -255,8 +255,9 @@ def ite(condition: Operand, then: Operand, otherwise: Operand) -> Expr:
 def implies(premise: Operand, conclusion: Operand) -> Expr:
     """Return whether ``conclusion`` is true wherever ``premise`` is true.
 
-    In a property, it differs from ``not premise or conclusion`` in one way. If the premise is never true, the property
-    has tested nothing, and ``check`` answers VACUOUS.
+    `implies(premise, conclusion)` has the same value as `not premise or conclusion`, but in a property it also warns
+    you of an empty test. If the premise is never true, the property has tested nothing, so `check` answers VACUOUS
+    instead of HOLDS.
 
     Args:
         premise: The condition under which the claim applies.

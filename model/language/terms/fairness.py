@@ -93,7 +93,8 @@ def weak(action: Callable[..., Any] | Action | Each, *others: Callable[..., Any]
 def strong(action: Callable[..., Any] | Action | Each, *others: Callable[..., Any] | Action | Each) -> Fairness:
     """Assume that an action happens again and again if it becomes possible again and again.
 
-    Use strong fairness for an event that others can block in between, such as taking a free slot.
+    Use `strong` for an event that is possible only from time to time, because other events keep blocking it. An example
+    is a job that takes a free slot, which other jobs may take first.
 
     Args:
         action: An action's function, or ``each(action)``.
@@ -110,8 +111,9 @@ def strong(action: Callable[..., Any] | Action | Each, *others: Callable[..., An
 def each(action: Callable[..., Any] | Action, *parameters: str) -> Each:
     """Apply fairness to each element separately.
 
-    ``weak(finish)`` assumes only that some job finishes, whereas ``weak(each(finish))`` assumes it of every job.
-    Fairness never applies to the outcome of a ``choose``, so an attempt that may fail can fail every time.
+    `weak(finish)` assumes only that some job finishes, whereas `weak(each(finish))` assumes that every job does.
+    Neither assumes anything about the outcome of a `choose`. So if an action chooses between success and failure, it
+    may still fail every time.
 
     Args:
         action: An action's function.

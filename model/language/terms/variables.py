@@ -49,7 +49,8 @@ class OneOf:
 def one_of(*values: Value) -> OneOf:
     """Let a variable start with any of several values. gangproof checks the runs from each of them.
 
-    Each element chooses its value independently. To rule out some combinations, add an ``@m.initially`` condition.
+    If the variable has a value for each job, gangproof tries every combination of initial values for the jobs. To rule
+    out some combinations, add an `@m.initially` condition.
 
     Args:
         values: The possible initial values.

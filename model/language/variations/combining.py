@@ -19,8 +19,9 @@ class _Proposal(NamedTuple):
 def combine(base: Machine, *variations: Callable[[Machine], Machine]) -> Variation:
     """Return a machine that has the changes of several variations together.
 
-    If two variations replace the same guard, write, helper, action or property, or if one replaces what the other
-    edits, ``combine`` raises a SpecError that names both.
+    Two changes can conflict. They do if both replace the same condition, assignment, helper function, action or
+    property, or if one replaces something that the other edits. `combine` then raises a SpecError that names both
+    changes.
 
     Args:
         base: The machine to change.

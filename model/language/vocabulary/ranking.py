@@ -30,7 +30,8 @@ class Ranked(Op):
 def is_argmin[S: Sort](element: S, key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None) -> Expr:
     """Return whether an element has the least key. If several elements tie, the result is true for each of them.
 
-    Use it if the scheduler may break a tie in any way. gangproof then tries every way, and the sort needs no order.
+    Use `is_argmin` if the scheduler may break a tie in any way, for example between jobs of equal priority. gangproof
+    then tries each of the tied jobs, and you need not declare an order for the jobs.
 
     Args:
         element: The element to test.

@@ -151,9 +151,9 @@ class ShareComparison(Op):
 def share(amount: Operand, total: Operand) -> Share:
     """Return the exact ratio ``amount / total``, such as the part of its quota that a queue uses.
 
-    You can compare a share with another share or an integer, and divide it by a weight. As a key, ``-share(...)`` puts
-    the greatest share first. An amount of 0 is always the share 0. Any other amount of a total of 0 is infinite, and
-    equals only other infinite shares.
+    You can compare a share with another share or an integer, and divide it by a weight. To sort the greatest share
+    first, use `-share(...)` as the key. A total of 0 is no error: `share(0, 0)` is 0, and `share(1, 0)` is infinite. An
+    infinite share equals only other infinite shares.
 
     Args:
         amount: The numerator, an integer.

@@ -27,8 +27,8 @@ from model.language.terms.walking import operands
 def require(*conditions: object, **named: object) -> None:
     """State the guards of an action. The action can happen only if all of them are true.
 
-    A call inside an ``if`` or a loop applies only where Python reaches it. If a guard is false, none of the action's
-    writes happen, including those above the call.
+    If `require` stands inside an `if` or a loop, its conditions apply only when that line is reached. If a condition is
+    false, the whole action does not happen, so even the assignments above the call have no effect.
 
     Args:
         conditions: The guards.

@@ -56,7 +56,7 @@ def of_machine(title: str, about: str, *words: str) -> Chapter:
 
 
 def of_data(title: str, kind: type, setup: str, *words: str, about: str = "") -> Chapter:
-    about = f"{about}\nThe examples stand in an action `(j: Job, n: Node)`, after this declaration:".strip()
+    about = f"{about}\nEach example goes inside an action with `j: Job, n: Node`, and needs this declaration:".strip()
     return Chapter(title, about, words, kind, f"{setup.split()[0]}.", setup, in_action=True)
 
 
@@ -67,39 +67,49 @@ only to compute with the state outside an action or a property, or to read a lis
 The core's operators are `+ - *`, `//` and `%` by a positive constant, `== != < <= > >=`, and `& | ~` for conditions.
 Words such as `sum_` take a generator over sorts, or over up to 1,000 values of a range, an enum or a list.
 
-gangproof translates an action or a property only if it needs to. It needs to if the code tests the state with Python,
-applies a built-in function to a sort, or reads a variable after writing it. Other code is read as core words, whose
-meaning differs from Python's in these ways:
+gangproof reads each action or property in one of two ways. It reads the code as plain Python if the code tests a
+variable with Python (as in `if held[j] > 0:`), applies a built-in function such as `sum` to a sort, or reads a variable
+after writing it. It takes any other code to be written in the core language already. The core language differs from
+Python in these ways:
 
-- Writes take effect together, at the end of the step. They also take effect at `then()`, at `local()`, and between the
-  passes of `in_order`. Two writes to the same value in between violate `one_write_per_cell`. An example is
-  `held[a] = 1` with `held[b] = 2`, where `a` and `b` are the same job.
-- All passes of `for j in Job:` read the state before the loop. If that changes the result, gangproof reports a
-  [likely mistake](#likely-mistakes). It does not if the loop uses a core word and the file has no translated code.
-- `left = free` makes no copy, and `[local(0)] * 2` holds one variable twice. gangproof reports a likely mistake where
-  that matters. Write `left = let(free)` to keep a value, and `left = local(free)` for a working copy.
-- `x is None` on an optional element asks whether the spec has declared that variable, or has passed that argument.
-  gangproof reports a likely mistake. To ask whether the variable holds None in this state, write `x.is_none()`.
-- `free.next += take()` keeps what `take()` itself adds to `free`, which Python would lose. gangproof reports a likely
-  mistake.
+- Assignments do not take effect one by one. They take effect together at the end of the step, or earlier at a call of
+  `then()` or `local()`, or between two iterations of `in_order`. If two assignments that take effect together write the
+  same value, the spec violates `one_write_per_cell`. An example is `held[a] = 1` with `held[b] = 2`, where `a` and `b`
+  are the same job.
+- Every iteration of `for j in Job:` reads the state as it was before the loop. If Python would give another result,
+  gangproof reports a [likely mistake](#likely-mistakes). It stays silent if you evidently meant the core language: the
+  loop uses a core word, and nothing in the file is read as plain Python.
+- `left = free` does not copy the variable `free`, and `[local(0)] * 2` holds the same variable twice. gangproof reports
+  a likely mistake where that matters. Write `left = let(free)` to keep a value, and `left = local(free)` for a copy
+  that you can change.
+- If `x` is a variable that holds a job or None, `x is None` does not test its value. It tests only whether the Python
+  name `x` was given a variable or an argument, so gangproof reports a likely mistake. To test the value, write
+  `x.is_none()`.
+- If `take()` itself adds to `free`, then `free.next += take()` keeps both additions, whereas Python would lose the one
+  inside `take()`. gangproof reports a likely mistake.
 
-A variation and its base are read separately, so one may use core words while the other is plain Python. A helper of
-the base, reached through `new.state` or as `old`, returns an expression that core words can use even outside an action,
-as in `busy = s.used() > 0`. That does not work for a helper that reads what it has written, returns a list, or may
-return None. Call such a helper only in an action or a property, which gangproof then translates as a whole.
+If you change a spec with `gangproof.vary`, your code may use plain Python while the original uses core words, or the
+other way round.
 
-If no step enters a `with when(...)` block, `check` answers VACUOUS. If that is deliberate, end the `with` line with
-`# intended`. A block that a parameter switches off, as in `when(preempts & ...)`, needs no comment.
+You can call the original spec's helper functions through `new.state`, or as the argument `old`. Most of them also work
+outside an action, as in `busy = s.used() > 0`, because they return an expression of the core language. A helper does
+not work there if it reads what it has written, returns a list, or may return None. Call such a helper only inside an
+action or a property, and gangproof then reads all of that code as plain Python.
 
-gangproof uses Python's tracing to notice an `is` that tests the state. If a debugger or a profiler prevents that, the
-answer is UNKNOWN."""
+`with when(condition):` is the core language's `if`. If its condition is never true, the block has gone untested, so
+`check` answers VACUOUS. If that is deliberate, end the `with` line with `# intended`. You need no comment if a
+parameter switches the block off, as in `when(preempts & ...)` with `preempts=False`.
+
+Python does not let a library redefine `is`, so gangproof uses Python's tracing to notice where you apply `is` to a
+variable of the spec. If a debugger or a profiler prevents that tracing, the answer is UNKNOWN."""
 
 CHAPTERS: Final = (
     Chapter(
         "Parameters",
-        "You can set a parameter of the spec's function on the command line, as in `gangproof check spec.py quota=4`.\n"
-        "Each needs a default, and must be an `int`, a `bool`, an enum or a tuple of those. They are ordinary Python\n"
-        "values, so an `if` around an action can select a design.",
+        "You can set a parameter of the spec's function on the command line, as in\n"
+        "`gangproof check spec.py quota=4`. Each parameter needs a default, and must be an `int`, a `bool`, an enum\n"
+        "or a tuple of those. Parameters are ordinary Python values. So you can write `if preempts:` around an\n"
+        "action, and get a design with or without that action.",
         ("checked_parameters", "by_size"),
     ),
     of_machine(
@@ -143,34 +153,41 @@ CHAPTERS: Final = (
     Chapter("In a step property", "", ("after",)),
     Chapter(
         "Fairness",
-        "Actions say what can happen, and not what must. A run may stop at any time, or neglect a job for ever.\n"
-        "A *fairness* assumption names the actions that the real system takes in the end. A liveness property must\n"
-        "hold only in the *fair* runs, which are those that meet its assumptions.\n\n"
-        "A step that changes nothing does not count for fairness. A run that stops at an error in the spec, such as a\n"
-        "value out of range, is no counterexample to a liveness property. If the property has no other\n"
-        "counterexample, its verdict is UNKNOWN.",
+        "A spec's actions say what can happen, but nothing forces them to happen. So a property such as \"every job\n"
+        'ends" would always fail, because the system could stop at any time, or neglect one job for ever. A\n'
+        "*fairness* assumption rules that out, by naming the actions that the real system takes in the end.\n"
+        "gangproof then checks the property only in the *fair* runs, which are the sequences of steps that meet\n"
+        "your assumptions.\n\n"
+        "If you assume that an action happens in the end, only a step that changes the state meets that assumption.\n\n"
+        "The system stops at an error in the spec, such as a value out of range. gangproof does not count that stop\n"
+        'as a violation of a property such as "every job ends". But it cannot tell what would have happened next,\n'
+        "so the property's verdict is UNKNOWN, unless gangproof finds a real violation.",
         ("weak", "strong", "each"),
     ),
     of_machine("Progress", "", "progress"),
     of_machine("Small sizes", "", "excuse", "expect"),
     of_machine(
         "Main properties and known violations",
-        "These marks change how answers present the properties. Like [pictures](#pictures), they are not part of the\n"
-        "spec's digest, which is the hash by which stored traces and certificates notice that a spec has changed.",
+        "`m.main` marks the properties that matter most, and `m.known_violation` marks those that you expect to\n"
+        "fail. Both change how gangproof presents its answers. You can add them, like a [picture](#pictures),\n"
+        "without making your saved counterexamples and proofs invalid. They are not part of the spec's digest,\n"
+        "which is the hash that ties a saved file to its spec.",
         *("main", "known_violation"),
     ),
     of_machine(
         "Declared configurations",
-        "A configuration is a value for each parameter of the spec.",
+        "A configuration is one choice of values for the spec's parameters, such as `jobs=3 quota=2`. A spec can\n"
+        "list the configurations that are worth checking besides its defaults.",
         "scope",
     ),
     of_machine("Pictures", "See [a complete picture](python.md#draw-a-spec-as-a-cluster).", "picture"),
     Chapter(
         "Variations",
-        "A variation is a changed copy of a spec, which you can [compare with it](../specs/changing-a-spec.md).\n"
-        "It has all the methods of a machine, and those below. If you declare an action or a property on it, that\n"
-        "replaces the one of the same name. `new.state` has the original's variables, helpers, sorts, enums and\n"
-        "actions. The examples use this variation:",
+        "A variation is a spec that loads another spec with `gangproof.vary`, and changes it. You can then [compare\n"
+        "the two](../specs/changing-a-spec.md). The object that `vary` returns, here called `new`, has all the\n"
+        "methods of a `Machine`, and also those below. If you declare an action or a property on `new`, it replaces\n"
+        "the original's one of the same name. `new.state` gives you the original's variables, helper functions,\n"
+        "sorts, enums and actions. The examples use this variation:",
         (
             *("drop_guard", "replace_guard", "add_guard", "drop_write", "replace_write", "extend", "replace_helper"),
             *("weaken", "add_fairness", "replace_fairness"),
@@ -183,7 +200,8 @@ CHAPTERS: Final = (
     Chapter("Several variations", "", ("combine",)),
     of_machine(
         "Data",
-        "These methods declare state that has more structure than a number. A run shows each as one value.",
+        "These methods declare variables that have more structure than a number, such as sets, queues and timers.\n"
+        "When gangproof prints a step, it shows each such variable as one value.",
         *("set", "element", "queue", "record", "channel", "timer", "clock"),
     ),
     Chapter("Fields of records and messages", "", ("record",)),
@@ -199,7 +217,7 @@ CHAPTERS: Final = (
         ElementQueue,
         'pending = m.queue("pending", Job)',
         *("append", "remove", "contains", "position", "head", "length", "is_empty"),
-        about="Several changes in one action apply in the order of the code.",
+        about="If one action changes a queue several times, the changes apply in the order of your code.",
     ),
     of_data(
         "Record methods",
