@@ -162,7 +162,11 @@ def _edited_helpers(old: Mapping[str, str], new: Mapping[str, str]) -> list[Edit
 
 
 def _changed_lines(old: Sequence[str], new: Sequence[str]) -> tuple[str, ...]:
-    """Return the removed lines after a ``-``, and the added ones after a ``+``."""
+    """Return the removed lines after a ``-``, and the added ones after a ``+``.
+
+    The answers count these lines to decide how much to show, and `gangproof.output.patches` shortens them by their
+    sign, which drops any other line. The JSON has them as they are.
+    """
     lines = []
     for tag, old_start, old_end, new_start, new_end in difflib.SequenceMatcher(None, old, new).get_opcodes():
         if tag != "equal":

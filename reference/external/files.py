@@ -38,7 +38,11 @@ _START_SECONDS: Final = 30
 _GRACE_SECONDS: Final = 3
 """The process stops a call itself, and names the line. It is killed only if that fails."""
 _MAX_KEPT: Final = 16
-"""A result refers to its policy, and a notebook may hold thousands of results. Only so many keep their process."""
+"""A result refers to its policy, and a notebook may hold thousands of results. Only so many keep their process.
+
+The limit must cover all the files that one run uses together: the policy, and one for each property. A file that loses
+its process is imported again at its next call, and so loses its global variables.
+"""
 _kept: Final[list[weakref.ref[UserFile]]] = []
 """The files that keep their process, the one that started it first at the front."""
 _object_numbers: Final = itertools.count()

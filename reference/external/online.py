@@ -13,6 +13,7 @@ of the nodes, gangs and pods, and checks two things against that:
 
 A failure of either check raises InvalidPlacement, with a saved cluster that shows it. That is a violation, whereas a
 plain PolicyError counts as bad input. The simulation itself checks every scheduler too, as for a pod bound twice.
+It raises SchedulerError, which `runs.monitored` turns into a PolicyError.
 """
 
 import pkgutil

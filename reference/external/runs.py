@@ -21,6 +21,7 @@ from dataclasses import dataclass, replace
 
 from reference.cluster import Cluster
 from reference.external.copies import copy_with_state
+from reference.external.errors import PolicyError
 from reference.external.files import HostedObject
 from reference.external.guard import Guard
 from reference.external.imports import LocalObject
@@ -30,7 +31,7 @@ from reference.external.properties import check_history
 from reference.external.session import PolicySession, Timeline
 from reference.framework.context import History
 from reference.framework.findings import Finding, accepting
-from reference.framework.online import OnlineScheduler
+from reference.framework.online import OnlineScheduler, SchedulerError
 from reference.framework.policy import PolicyName
 
 
@@ -87,8 +88,12 @@ def monitored(
         return PolicySession(guard.target, PolicyInstance(guard.name, make_copy()), timeline).active()
 
     run = Monitored(Monitor(scheduler, session, fresh_session), session)
-    with session.active():
-        yield run
+    try:
+        with session.active():
+            yield run
+    except SchedulerError as error:
+        # For a bundled scheduler that is our bug, but here the user's code has broken the protocol.
+        raise PolicyError(f"the policy {error}") from None
 
     if session.decisions is not None:
         with_all_gangs = replace(cluster, applications=tuple(timeline.gangs.values()))

@@ -76,6 +76,17 @@ def test_a_broken_rule_is_an_invalid_placement(tmp_path, nodes, groups, rule):
     assert gangproof.load(caught.value.input_file).cluster.applications
 
 
+class Repeating(Adapter):
+    def cycle(self, now):
+        return [replace(bound, pod=1) for bound in super().cycle(now)]
+
+
+def test_a_pod_that_is_bound_twice_is_an_error_of_the_users_policy(tmp_path):
+    policy = replace(binding_to(["n1"] * 3), simulator=f"{__name__}:Repeating")
+    with pytest.raises(gangproof.PolicyError):
+        simulate(tmp_path, policy, GROUP)
+
+
 def test_a_crash_and_a_missing_adapter_are_user_errors(tmp_path):
     with pytest.raises(gangproof.PolicyError, match=r"crashed at .*test_user_simulators\.py"):
         simulate(tmp_path, binding_to(None), GROUP)
