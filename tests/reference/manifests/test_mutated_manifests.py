@@ -5,7 +5,9 @@ members duplicated; inside the queue configuration and the task-groups annotatio
 """
 
 import copy
+import functools
 import json
+import operator
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -80,6 +82,14 @@ def damage(draw: Callable[..., Any], root: Any) -> None:
         holder.append(copy.deepcopy(holder[int(last)]))
     else:
         holder[last] = copy.deepcopy(draw(JUNK))
+
+
+def change_a_number(draw: Callable[..., Any], root: Any) -> None:
+    """A change that keeps the type. Fewer than a tenth of the other changes get past our readers."""
+    numbers = [path for path in places(root) if type(functools.reduce(operator.getitem, path, root)) is int]
+    if numbers:
+        *to_holder, last = draw(st.sampled_from(numbers))
+        functools.reduce(operator.getitem, to_holder, root)[last] = draw(st.integers(-1, 10**6))
 
 
 @st.composite
@@ -159,7 +169,7 @@ def test_damaged_native_files_are_read_or_refused(tmp_path: Path) -> None:
     def run(data: st.DataObject) -> None:
         native = copy.deepcopy(NATIVE)
         for _ in range(data.draw(st.sampled_from([1, 1, 1, 2]))):
-            damage(data.draw, native)
+            data.draw(st.sampled_from([damage, damage, damage, change_a_number]))(data.draw, native)
         path = tmp_path / "native.json"
         path.write_text(json.dumps(native), encoding="utf-8")
         tally.add(answered([path]))

@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 
 from reference.manifests import ManifestError, load
 from tests.helpers.samples import example_count
-from tests.reference.manifests.test_mutated_manifests import Tally, answered, damage
+from tests.reference.manifests.test_mutated_manifests import Tally, answered, change_a_number, damage
 
 NODE = "{kind: Node, metadata: {name: n}, status: {allocatable: {cpu: 8, pods: 9}}}\n---\n"
 VJ = "apiVersion: batch.volcano.sh/v1alpha1\nkind: Job\nmetadata: {name: j}\n"
@@ -202,7 +202,7 @@ def test_damaged_objects_are_read_or_refused(tmp_path: Path) -> None:
         case = data.draw(st.sampled_from(CASES))
         items = [copy.deepcopy(each) for each in (node, {**node, "metadata": {"name": "n1"}}, *case["objects"])]
         for _ in range(data.draw(st.sampled_from((1, 1, 1, 2)))):  # few objects stay valid when two things change
-            damage(data.draw, items)
+            data.draw(st.sampled_from([damage, damage, damage, change_a_number]))(data.draw, items)
         path.write_text(json.dumps({"kind": "List", "items": items}), encoding="utf-8")
         tally.add(answered([path], require_applications=False))
 
