@@ -90,7 +90,8 @@ def why_no_node(group: str, reasons: Counter[str | None], /, **details: int | st
 def exceeded(opening: str, shortage: Shortage, code: ReasonCode, system: str = "") -> Reason:
     """Return ``opening`` followed by the queue and the figures of ``shortage``."""
     total, limit = (show(shortage.resource, amount) for amount in (shortage.needed, shortage.limit))
-    figures = f"the queue would use {total} {resource_name(shortage.resource, system)}, and its limit is {limit}"
+    user = "that user or group" if code is ReasonCode.USER_LIMIT else "the queue"
+    figures = f"{user} would use {total} {resource_name(shortage.resource, system)}, and its limit is {limit}"
     return Reason(
         f"{opening} queue {shortage.queue}: {figures}",
         code,
