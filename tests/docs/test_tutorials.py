@@ -85,8 +85,8 @@ def test_answers_are_shown_whole(steps: dict[str, list[Command | File]], page: s
 @pytest.mark.parametrize("page", PAGES)
 def test_lines_fit_a_terminal(steps: dict[str, list[Command | File]], page: str) -> None:
     lines = [line for step in steps[page] if isinstance(step, Command) for line in step.printed.splitlines()]
-    # An error message is one line, for programs that collect them.
-    assert [line for line in lines if len(line) > 80 and not line.startswith("error: ")] == []
+    # An error message is one line, for programs that collect them. So is a command, which users paste.
+    assert [line for line in lines if len(line) > 80 and not line.startswith(("error: ", "  gangproof "))] == []
 
 
 def review_of(steps: dict[str, list[Command | File]]) -> str:

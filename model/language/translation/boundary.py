@@ -26,6 +26,7 @@ from types import FunctionType
 from typing import TYPE_CHECKING, Any, Final
 
 from gangproof.runtime.owners import owner_of
+from gangproof.runtime.signatures import annotations_of
 from model.language.python.errors import ERRORS, SpecError, definition, raised_at, where
 from model.language.python.explaining import explained
 from model.language.python.origins import ORIGINS, STAGE, note_built
@@ -213,7 +214,7 @@ def _has_new_mistake(attempt: _Attempt) -> bool:
 def _stands_for_a_condition(result: object, helper: FunctionType) -> bool:
     """Whether ``result`` is a constant in place of a bundled helper's condition on the state."""
     is_constant = type(result) is bool or (isinstance(result, Const) and type(result.value) is bool)
-    return is_constant and owner_of(helper).is_ours and helper.__annotations__.get("return") is not bool
+    return is_constant and owner_of(helper).is_ours and annotations_of(helper).get("return") is not bool
 
 
 def _kept(result: bool | Const) -> Const:

@@ -60,7 +60,8 @@ def test_a_lost_replacement_is_missed(tmp_path: Path, capsys: pytest.CaptureFixt
     assert command(["conform", "yunikorn", *words, str(path)]) == 1
     out = capsys.readouterr().out
     assert out.startswith("DIVERGES from yunikorn at line ")
-    assert "confirm_on_same_node" in out.splitlines()[0] or "finish_pod" in out.splitlines()[0]
+    headline = out.partition("\n\n")[0]
+    assert "confirm_on_same_node" in headline or "finish_pod" in headline
 
 
 def test_mistakes() -> None:

@@ -98,7 +98,8 @@ def test_a_higher_limit_that_mends_one_workload_is_refuted(tmp_path):
 
 def test_the_mildest_setting_that_ends_a_ring_is_found(tmp_path):
     """The real Kueue ends this ring without borrowWithinCohort. Showing that takes a longer search than a draw gets."""
-    setting = gangproof.review_cluster(saved(tmp_path, made.ring()), draws=FEW).draws.breaking.settings.found
+    inputs = [saved(tmp_path, made.ring()), ROOT / "examples" / "kueue-cohort" / "version.yaml"]
+    setting = gangproof.review_cluster(inputs, draws=FEW).draws.breaking.settings.found
     (change,) = setting.changes
     assert "preemption.borrowWithinCohort" in change.split()
     assert setting.is_sure
@@ -145,11 +146,11 @@ def test_a_violation_without_gangs_is_the_headline(tmp_path):
 @pytest.mark.parametrize(
     ("objects", "options", "reason"),
     [
-        (SOUND["pod groups"], {"draws": 0}, "no workload"),
+        (SOUND["pod groups"], {"draws": 0}, "no random workload"),
         (SOUND["pod groups"], {"time_limit": 0}, "time limit"),
-        (made.gpu_nodes(), {}, "no scheduler"),
+        (made.gpu_nodes(), {}, "--system"),
         ([*made.kueue_teams(4), *made.gpu_nodes(pool="other")], {}, "alone"),
-        ([*made.kueue_teams(8, by_host=True), *made.gpu_nodes()], {"draws": FEW}, "undecided"),
+        ([*made.kueue_teams(8, by_host=True), *made.gpu_nodes()], {"draws": FEW}, "no answer for"),
     ],
 )
 def test_a_test_that_shows_little_is_unknown(objects, options, reason, tmp_path):
@@ -192,7 +193,7 @@ def test_draws_that_leave_out_a_queue_do_not_pass(tmp_path):
     file = saved(tmp_path, teams_with_own_nodes([1] * 9 + [16]))
     few = gangproof.review_cluster(file, draws=6)
     assert (few.exit_status, {row["verdict"] for row in few.rows}) == (3, {"unknown"})
-    assert "21 draws" in few.draws.why_unknown
+    assert "--draws 21" in few.draws.why_unknown
     assert {gang.place for gang in gangproof.review_cluster(file, draws=21).draws.breaking.gangs} == {"queue team-9"}
 
 
