@@ -119,9 +119,9 @@ def assert_holds(
 ) -> Checked | Proved:
     """Assert that the properties of a spec hold in every state that it can reach.
 
-    A violated property fails the test, with a shortest counterexample. So does a property that is undecided or that
-    was never put to the test, and without ``only`` an action that can never happen. A step with an error, such as a
-    value out of range, always fails, because it hides the states behind it.
+    The test fails if a property is violated, and shows a shortest counterexample. It also fails if a property is
+    undecided, or was never put to the test. Unless you pass `only`, it fails too if an action can never happen.
+    A step with an error, such as a value out of range, always fails the test, because the search cannot go past it.
 
     Args:
         spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.

@@ -53,7 +53,7 @@ class DataDeclarations:
         Args:
             name: The name that answers show.
             of: The sort of its members, or a pair of sorts for a set of pairs.
-            over: A sort, to have one set for each of its elements, as in ``bound[n]``.
+            over: A class such as ``Job``, to have one set for each of its elements, as in ``bound[n]``.
             full: Whether the set starts with all elements. By default it starts empty.
 
         Example:
@@ -86,7 +86,7 @@ class DataDeclarations:
         Args:
             name: The name that answers show.
             sort: The sort of its values.
-            over: A sort, to have one value for each of its elements.
+            over: A class such as ``Job``, to have one value for each of its elements.
             init: The position of the initial element, where 0 is the first and -1 the last. By default it starts as
                 None.
 
@@ -144,7 +144,7 @@ class DataDeclarations:
         Args:
             name: The name that answers show.
             of: The sort of its members.
-            over: A sort, to have one queue for each of its elements.
+            over: A class such as ``Job``, to have one queue for each of its elements.
 
         Example:
             backlog = m.queue("backlog", Job, over=Node)
@@ -225,7 +225,7 @@ class DataDeclarations:
             capacity: The greatest number of messages that the channel holds.
             order: ``Order.FIFO`` if messages arrive in the order of sending, and ``Order.ANY`` if they can overtake
                 each other.
-            over: A sort, to have one channel for each of its elements.
+            over: A class such as ``Job``, to have one channel for each of its elements.
             blocking: Whether an action that sends waits while the channel is full. By default, sending into a full
                 channel violates ``values_in_range``.
             duplicates: Whether a received message may stay in the channel, and be received again.
@@ -261,7 +261,7 @@ class DataDeclarations:
 
         Args:
             name: The name that answers show.
-            index: A sort, to have one timer for each of its elements.
+            index: A class such as ``Job``, to have one timer for each of its elements.
             most: The greatest number of time units with which the timer can start.
             urgent: Whether an expired timer stops its clock until an action turns it off or restarts it, so that the
                 timeout is handled on time. With ``urgent=False``, the timeout may be handled any time later.

@@ -129,7 +129,7 @@ def local(init: Operand, *, over: Any = None) -> Any:
 
     Args:
         init: The initial value, which is an integer, a boolean or an enum member.
-        over: A sort, to have one value for each of its elements.
+        over: A class such as ``Job``, to have one value for each of its elements.
 
     Example:
         needed = local(0)

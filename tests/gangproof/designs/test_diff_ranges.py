@@ -668,7 +668,7 @@ def test_a_likely_slip_does_not_end_the_search_of_a_redefined_property():
 
     found = gangproof.diff(slipping, **GRID)
     assert (found.broke, found.ranges.ended_by) == (("small",), None)
-    with pytest.warns(UserWarning, match="slip"):
+    with pytest.warns(UserWarning, match="likely mistake"):
         assert len(found.rows()) == 49
 
 

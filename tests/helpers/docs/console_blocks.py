@@ -35,7 +35,7 @@ _FORWARD = r"""gangproof() {
 # Output that depends on the clock or the allocator.
 _VOLATILE = (
     (re.compile(r"\b\d+\.\d+ s\b"), "0.00 s"),
-    (re.compile(r"(?<=passed in )\d+\.\d+s( \(\d+:\d+:\d+\))?"), "0.00s"),  # pytest's summary
+    (re.compile(r"(?:(?<=passed in )|(?<=deselected in ))\d+\.\d+s( \(\d+:\d+:\d+\))?"), "0.00s"),  # pytest's summary
     (re.compile(r"\b\d+ bytes per state"), "0 bytes per state"),
     (re.compile(r"\b\d+ s of exploration"), "0 s of exploration"),
     # the column of seconds in the table of `compare`

@@ -91,10 +91,10 @@ Python in these ways:
 If you change a spec with `gangproof.vary`, your code may use plain Python while the original uses core words, or the
 other way round.
 
-You can call the original spec's helper functions through `new.state`, or as the argument `old`. Most of them also work
-outside an action, as in `busy = s.used() > 0`, because they return an expression of the core language. A helper does
-not work there if it reads what it has written, returns a list, or may return None. Call such a helper only inside an
-action or a property, and gangproof then reads all of that code as plain Python.
+Inside your own actions and properties, you can call any helper function of the original spec, as in `new.state.used()`.
+You can call most helpers outside them too, for example to define `busy = new.state.used() > 0` once and use it in
+several places. That is an error for a helper that returns a list, may return None, or reads a variable after it has
+assigned it. If one of your actions calls such a helper, gangproof reads that whole action as plain Python.
 
 `with when(condition):` is the core language's `if`. If its condition is never true, the block has gone untested, so
 `check` answers VACUOUS. If that is deliberate, end the `with` line with `# intended`. You need no comment if a
@@ -230,7 +230,10 @@ CHAPTERS: Final = (
         Channel,
         'line = m.channel("line", record(job=Job, pods=range(3)), capacity=2)',
         *("send", "receive", "has", "count", "length", "is_empty", "is_full", "consistent"),
-        about="With `duplicates=True`, a run shows whether a received message was `Delivery.TAKEN` or `Delivery.KEPT`.",
+        about=(
+            "With `duplicates=True`, a message may arrive again. A run then shows for each received message whether "
+            "it left\nthe channel (`Delivery.TAKEN`) or stayed in it (`Delivery.KEPT`)."
+        ),
     ),
     of_data(
         "Timer methods",

@@ -255,7 +255,7 @@ def test_the_page_and_the_notebook_have_the_answer_of_the_terminal(tmp_path):
     [
         (["{queues}"], "no Node"),
         (["{all}", "--draws", "-1"], "--draws"),
-        (["{nodes}", "--draws", "5"], "no scheduler"),
+        (["{nodes}", "--draws", "5"], "--system"),
         (["{examples}/raycluster", "--draws", "5"], "exist only for"),
         (["{examples}/stuck-gangs", "--workload", "jobs"], "--draws"),
         (["{all}", "--workload", "."], "not empty"),
