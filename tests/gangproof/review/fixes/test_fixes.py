@@ -98,11 +98,11 @@ def apply_every_fix(source, tmp_path, capsys, seconds=600):
     before = review(source, "--fixes", str(tmp_path / "fixes"))
     assert {path: path.read_bytes() for path in source.iterdir()} == original
     changes = []
-    for problem in before["fixes"]:
+    for number, problem in enumerate(before["fixes"]):
         # A gang that only has to wait is searched last, with the time that is left.
         assert problem["alternatives"] or (problem["only_waits"] and not problem["complete"]), problem
         for fix in problem["alternatives"]:
-            copy = shutil.copytree(source, tmp_path / fix["name"])
+            copy = shutil.copytree(source, tmp_path / f"{number}-{fix['name']}")  # problems may share a fix
             subprocess.run(
                 ["git", "apply", tmp_path / "fixes" / f"{fix['name']}.diff"], cwd=copy, check=True, capture_output=True
             )
