@@ -188,8 +188,8 @@ class _Hooks:
                 self._wrap(concurrent.futures.Future, "exception", _read_result)
                 self._wrap(asyncio.BaseEventLoop, "create_task", self._create_in_loop)
                 self._wrap(asyncio.BaseEventLoop, "create_future", self._create_in_loop)
-                for result in (ApplyResult, IMapIterator):
-                    self._wrap(result, "__init__", _create_pool_result)
+                self._wrap(ApplyResult, "__init__", _create_pool_result)
+                self._wrap(IMapIterator, "__init__", _create_pool_result)
                 for result in (ApplyResult, MapResult, IMapIterator, IMapUnorderedIterator):
                     self._wrap(result, "_set", _set_pool_result)
                 self._wrap(ApplyResult, "get", _read_pool_result)

@@ -88,8 +88,10 @@ def _undefined_name(name: str, at: Location, plain: str) -> str:
     if re.search(rf"any_enabled\(but=\[[^]]*\b{name}\b", linecache.getline(at.file, at.line)):
         return f"{name} is not declared yet. {ADVICE_ON_TIMEOUTS}"
     source = parsed(at.file, "".join(linecache.getlines(at.file)))
+    if source is None:
+        return plain
     first_lines: dict[str, int] = {}
-    for node in source.parents if source else ():
+    for node in source.parents:
         match node:
             case ast.Name(id=defined, ctx=ast.Store()) | ast.FunctionDef(name=defined) | ast.ClassDef(name=defined):
                 first_lines[defined] = min(node.lineno, first_lines.get(defined, node.lineno))

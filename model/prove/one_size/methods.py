@@ -178,5 +178,5 @@ class Methods:
         blocked = self._blocked.get(claim.name)
         if blocked is not None and ended_by is None:
             reasons.append(f"it is not inductive at k = {blocked.k}")
-        verdict = PropertyVerdict(claim.name, claim.kind, Outcome.UNKNOWN, ", and ".join(reasons))
+        verdict = PropertyVerdict(claim.name, claim.kind, Outcome.UNKNOWN, "; ".join(reasons))
         return Claimed(verdict, blocked=blocked, seconds=self._grounded.deadline.spent)

@@ -209,6 +209,4 @@ def test_work_that_runs_out_is_unknown_and_no_interrupt(monkeypatch: pytest.Monk
     monkeypatch.setattr("model.prove.horn.clauses._FIRST_WORK", 100)
     proof = prove(load_spec("gang", []), properties=["no_partial_gang_runs"], method=Method.SPACER, length=1)
     assert proof.outcome is Outcome.UNKNOWN
-    assert proof.claimed[0].verdict.how.startswith(
-        "only runs of up to 1 steps are known to keep it, and Spacer: gave up"
-    )
+    assert proof.claimed[0].verdict.how.startswith("only runs of up to 1 steps are known to keep it; Spacer: gave up")
