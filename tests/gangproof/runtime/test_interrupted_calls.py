@@ -80,7 +80,7 @@ def test_an_interrupted_proof_raises_with_its_answer_so_far(stop):
     headline, answer = raised.value._render_traceback_()
     assert raised.value.__notes__ == [answer]
     assert "no result" not in headline
-    assert "UNKNOWN: 1 of 2" in answer
+    assert "UNKNOWN: within_quota is neither proved nor refuted" in answer
     assert "interrupted" in answer
     assert signal.getsignal(signal.SIGINT) is signal.default_int_handler
 
