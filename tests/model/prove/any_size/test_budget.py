@@ -123,7 +123,7 @@ def test_an_interrupt_keeps_proofs_and_reasons():
         stop=lambda: sum("deadlock_free" in line for line in told) > 1,
     )
     assert outcomes(proof) == EXPECTED
-    for name, cause in (("only_early_jobs_run", "start(j)"), ("deadlock_free", "enabled")):
+    for name, cause in (("only_early_jobs_run", "start(j)"), ("deadlock_free", "stuck")):
         assert cause in proof[name].verdict.how
         assert INTERRUPTED in proof[name].verdict.how
         assert "@m.auxiliary" in proof[name].advice
