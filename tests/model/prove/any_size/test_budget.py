@@ -215,5 +215,5 @@ def test_check_is_advised_only_at_sizes_that_it_can_explore(sizes, is_advised):
     words = to_text(
         blocked_blocks(Proof(spec="pool", parameters={}, claimed=(failed,), left_out=(), seconds=0))
     ).split()
-    assert ("check" in words) == is_advised
+    assert any("check" in word for word in words) == is_advised
     assert not any("below" in word for word in words)
