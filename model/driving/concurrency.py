@@ -28,7 +28,7 @@ from model.conform.tracking import least_state
 from model.driving.runs import DriverRun
 from model.driving.vocabulary import Vocabulary
 from model.language import Machine
-from model.results.extent import plural_of
+from model.results.wording import plural_of
 
 _MIN_REFUSALS: Final = 10
 """Refusals in fewer runs may only have come at a bad time."""

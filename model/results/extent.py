@@ -1,10 +1,7 @@
 """The sizes and values that a proof covers, in words. Answers and certificates share them."""
 
-import re
-
-from gangproof.runtime.english import counted
 from model.results.proof_extent import AnySize, FixedSizes, OpenValue
-from model.results.wording import format_values, listed
+from model.results.wording import elements, format_values, listed, noun_of, plural_of
 
 
 def covered_text(found: AnySize) -> str:
@@ -43,27 +40,10 @@ def at_sizes_text(found: AnySize) -> str:
 
 def layout_text(layout: FixedSizes) -> str:
     """Such as "2 jobs and 2 queues (queue=0,1)"."""
-    elements = listed([elements_text(count, sort) for sort, count in layout.sorts.items()])
+    sizes = listed([elements(count, sort) for sort, count in layout.sorts.items()])
     any_maps = f"any {listed(layout.open)}" if layout.open else ""
     parameters = ", ".join(filter(None, [format_values(layout.fixed), any_maps]))
-    return f"{elements} ({parameters})" if elements and parameters else elements or parameters
-
-
-def elements_text(count: int, sort: str) -> str:
-    """Such as "2 node pools" for the sort NodePool."""
-    return counted(count, _noun(sort), plural_of(sort))
-
-
-def _noun(sort: str) -> str:
-    return re.sub(r"(?<=[a-z])(?=[A-Z])", " ", sort).lower()
-
-
-def plural_of(sort: str) -> str:
-    """Return what a user calls the elements of a sort, such as "node pools" for NodePool."""
-    noun = _noun(sort)
-    if re.search(r"[^aeiou]y$", noun):
-        return f"{noun[:-1]}ies"
-    return f"{noun}es" if noun.endswith(("s", "x", "ch", "sh")) else f"{noun}s"
+    return f"{sizes} ({parameters})" if sizes and parameters else sizes or parameters
 
 
 def _bounds_text(value: OpenValue) -> str:
@@ -81,7 +61,7 @@ def own_values_advice(found: AnySize) -> str | None:
         return None
     first = shared[0]
     return (
-        f"To give each {_noun(first.shared_by or '')} its own {first.name}, declare `{first.name}: tuple[int, ...]`. "
+        f"To give each {noun_of(first.shared_by or '')} its own {first.name}, declare `{first.name}: tuple[int, ...]`. "
         f"Read it through its m.constant, and write max({first.name}) in a range or a limit."
     )
 

@@ -62,10 +62,20 @@ def listed_briefly(names: Sequence[str]) -> str:
 
 def elements(count: int, sort: str) -> str:
     """Return "3 pod groups" for the sort ``PodGroup``."""
-    noun = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", sort).lower()
+    return counted(count, noun_of(sort), plural_of(sort))
+
+
+def noun_of(sort: str) -> str:
+    """Return "node pool" for the sort NodePool."""
+    return re.sub(r"(?<=[a-z])(?=[A-Z])", " ", sort).lower()
+
+
+def plural_of(sort: str) -> str:
+    """Return what a user calls the elements of a sort, such as "node pools" for NodePool."""
+    noun = noun_of(sort)
     if re.search(r"[^aeiou]y$", noun):
-        return counted(count, noun, f"{noun[:-1]}ies")
-    return counted(count, noun, f"{noun}es" if noun.endswith(("s", "x", "ch", "sh")) else "")
+        return f"{noun[:-1]}ies"
+    return f"{noun}es" if noun.endswith(("s", "x", "ch", "sh")) else f"{noun}s"
 
 
 def with_subject(heading: str, subject: str) -> str:

@@ -13,9 +13,8 @@ from model.difference.over_ranges.result import DifferenceInRanges
 from model.difference.property_change import Change, Trend
 from model.difference.result import Difference
 from model.results.covered import in_sets
-from model.results.extent import elements_text
 from model.results.verdict import Outcome
-from model.results.wording import listed, listed_briefly
+from model.results.wording import elements, listed, listed_briefly
 
 
 def label(found: DifferenceInRanges) -> str:
@@ -39,7 +38,7 @@ def extent(found: DifferenceInRanges) -> str:
     count = covered.share_searched
     accepted = " that are left" if covered.assumption else " that both specs accept"
     accepted = accepted if covered.rejected else ""
-    sizes = listed([elements_text(size, sort) for sort, size in covered.sizes.items()])
+    sizes = listed([elements(size, sort) for sort, size in covered.sizes.items()])
     return f"This covers {count} of {covered.ranges_text}{accepted}{f', with {sizes}' if sizes else ''}."
 
 

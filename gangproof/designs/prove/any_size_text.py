@@ -9,12 +9,12 @@ from gangproof.designs.prove.proof_text import UNBOUNDED_LIVENESS, subject_text,
 from gangproof.designs.slice import left_out_table
 from gangproof.designs.verdict_text import what_happens
 from gangproof.output.document import Block, Code, Hint, Lines, Medium, Only, Section
-from model.results.extent import covered_text, own_values_advice, plural_of
+from model.results.extent import covered_text, own_values_advice
 from model.results.main_properties import why_unprovable
 from model.results.proof import Proof
 from model.results.proof_extent import AnySize
 from model.results.verdict import Outcome
-from model.results.wording import assignment, format_values, listed
+from model.results.wording import assignment, format_values, listed, plural_of
 from specs._support.subjects import pointer_to_code, subject_of
 
 if TYPE_CHECKING:
