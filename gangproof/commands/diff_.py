@@ -55,7 +55,11 @@ _DECIDING = ("--old", "--new", "--only", "--assume", "--scopes", "--draws", "--r
     help="Print the answer as a comment in Markdown.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
-@click.option("--verbose", is_flag=True, help="Also print the numbers of states, and each run that only one spec has.")
+@click.option(
+    "--verbose",
+    is_flag=True,
+    help="Also print the numbers of states, all changed lines, and the steps of each run that only one spec has.",
+)
 @with_reports
 def command(
     words: tuple[str, ...],

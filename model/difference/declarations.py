@@ -108,11 +108,11 @@ def _statements(machine: Machine, wording: Wording) -> dict[_Key, list[str]]:
 
 def edits_between(old: Machine, new: Machine) -> Iterator[Edited]:
     """Yield the declarations whose meaning differs, and then the helpers that are new or have changed."""
-    old_wording = HelperWording(old, constructs=True)
-    new_wording = HelperWording(new, constructs=True)
+    old_wording = HelperWording(old, constructs=True, python=True)
+    new_wording = HelperWording(new, constructs=True, python=True)
     before = _declarations_of(old, old_wording)
     after = _declarations_of(new, new_wording)
-    helpers = _edited_helpers(old_wording.definitions, new_wording.definitions)
+    helpers = _edited_helpers(old_wording, new_wording)
     old_sources = _quoted_actions(old)
     new_sources = _quoted_actions(new)
     has_edit = False
@@ -151,14 +151,15 @@ def _change_of(was: _Lines, now: _Lines) -> str:
     return "changed" if now.expanded else "removed"
 
 
-def _edited_helpers(old: Mapping[str, str], new: Mapping[str, str]) -> list[Edited]:
-    """Both mappings lead from a head, such as ``fits(job)``, to the helper's body."""
+def _edited_helpers(old: HelperWording, new: HelperWording) -> list[Edited]:
+    """A helper has a definition for each computed argument that it was given. Those that read alike are listed once."""
     edits = []
-    for head, body in sorted(new.items()):
-        before = [f"{head} = {old[head]}"] if head in old else []
+    for key, body in sorted(new.definitions.items()):
+        head = new.plain_heads[key]
+        before = [f"{head} = {old.definitions[key]}"] if key in old.definitions else []
         if lines := _changed_lines(before, [f"{head} = {body}"]):
             edits.append(Edited("helper", head, "changed" if before else "added", lines))
-    return edits
+    return list(dict.fromkeys(edits))
 
 
 def _changed_lines(old: Sequence[str], new: Sequence[str]) -> tuple[str, ...]:

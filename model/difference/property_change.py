@@ -212,7 +212,7 @@ class PropertyChange(AboutOneProperty):
         elif self.change is not Change.UNCHANGED or self.old is None or self.new is None:
             phrases = [_TEXT_OF_CHANGE.get(self.change, self.change.value)]
         elif self.old.outcome is not self.new.outcome:
-            phrases = ["was never tested" if self.old.outcome is Outcome.VACUOUS else f"was {self.old.outcome.value}"]
+            phrases = ["now tested" if self.old.outcome is Outcome.VACUOUS else f"was {self.old.outcome.value}"]
         elif self.trend in _TEXT_OF_TREND:
             phrases = [_TEXT_OF_TREND[self.trend]]
         else:

@@ -3,7 +3,7 @@
 import functools
 from collections.abc import Callable, Iterator
 
-from gangproof.designs.blocks import changes_in_force, exclusion_lines, instance_text, warning_lines
+from gangproof.designs.blocks import MEANING_OF_VACUOUS, changes_in_force, exclusion_lines, instance_text, warning_lines
 from gangproof.designs.diff.costs import cost_table, costed_sets, same_costs
 from gangproof.designs.diff.headline import effect_in_scope, extent, how_far_fixed
 from gangproof.designs.diff.ranges_counts import examples, property_table
@@ -21,13 +21,18 @@ from gangproof.output.text import to_text
 from gangproof.runtime.english import counted
 from model.difference import Difference
 from model.difference.facts import Fact, FactKind
-from model.difference.property_change import Trend
+from model.difference.property_change import PropertyChange, Trend
 from model.results.doubts import ResultCode
+from model.results.trace import Trace
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import format_values, listed, with_subject
 
+type _Row = tuple[str, Status | str, Status | str, str]
+
 _MAX_EDIT_LINES = 20
 """Half of a screen."""
+_MAX_EDIT_LINES_IF_GREEN = 8
+"""There the changed lines explain no fault."""
 
 
 def diff_blocks(found: DiffRecord, shown: str | None, *, verbose: bool = False) -> Iterator[Block]:
@@ -47,7 +52,7 @@ def diff_blocks(found: DiffRecord, shown: str | None, *, verbose: bool = False) 
     ]
     yield from _counts_of_draws(found, told=with_a_run)
     yield cost_table(found, costed_sets(found))
-    yield same_costs(found)
+    yield same_costs(found) if verbose else Only(~Medium.TERMINAL, [same_costs(found)])
 
     is_gain_first = shown is None and found.outcome is Outcome.HOLDS and bool(found.better or (healed and not name))
     if is_gain_first:
@@ -72,24 +77,44 @@ def diff_blocks(found: DiffRecord, shown: str | None, *, verbose: bool = False) 
     yield from _properties(found)
     yield from _edits(found, verbose=verbose)
     yield from notes(found)
+    yield from _behaviour(found, trace, verbose=verbose)
+    yield from other_runs(found, failing=name, healed=healed[0] if is_gain_first else None)
+
+
+def _behaviour(found: DiffRecord, trace: Trace | None, *, verbose: bool) -> Iterator[Block]:
+    """Yield what only one of the specs can do, and why that is shown. ``trace`` is the run above, if there is one."""
+    outcomes = [runs.outcome for runs in found.comparisons]
+    if not found.draws and outcomes == [Outcome.HOLDS, Outcome.HOLDS]:
+        yield "Each spec can do everything that the other can do."
+        return
+    has_example = False
     for runs in found.comparisons:
         if found.draws and runs.outcome is Outcome.HOLDS:
             continue  # the runs of most drawn sets were not compared
         part = found.part_with(runs)
         lead = _scope(found, part) if runs.trace is not None else ""
         yield from inclusion_blocks(part, runs, trace, lead=lead, verbose=verbose)
-        if runs.trace is not None and not begins_with(trace, runs.trace) and (verbose or trace is None):
-            trace = runs.trace  # it is now the run above
-    yield from other_runs(found, failing=name, healed=healed[0] if is_gain_first else None)
+        if runs.trace is not None and not begins_with(trace, runs.trace):
+            has_example = True
+            if verbose or trace is None:
+                trace = runs.trace  # it is now the run above
+    if has_example and found.refines is None:
+        yield Hint(
+            "A run that only one spec allows is no fault in itself, and does not affect the verdict. It is shown so "
+            "that you can see whether the change does what you meant",
+            command="" if verbose else "To see its steps, add --verbose",
+        )
 
 
 def _edits(found: Difference, *, verbose: bool) -> Iterator[Block]:
     """Yield the changed declarations. A terminal gets only their names if they would push the answer out of sight."""
     patch = Patch([(edit.title, edit.lines) for edit in found.effect.edits])
-    if verbose or to_text([patch]).count("\n") < _MAX_EDIT_LINES:
+    most_lines = _MAX_EDIT_LINES_IF_GREEN if found.outcome is Outcome.HOLDS else _MAX_EDIT_LINES
+    if verbose or to_text([patch]).count("\n") < most_lines:
         yield patch
         return
-    names = listed([f"the {edit.kind} {edit.name}" for edit in found.effect.edits])
+    # A helper is listed only beside a declaration whose meaning has changed.
+    names = listed([f"the {edit.kind} {edit.name}" for edit in found.effect.edits if edit.kind != "helper"])
     advice = Hint(
         f"The change affects {names}", command="To see how, add --verbose", python="To see how, use text(verbose=True)"
     )
@@ -118,15 +143,15 @@ def advice_on_doubt(found: Difference) -> Block:
 
 def other_violations(found: Difference, shown: str | None) -> Block:
     """Name the properties that the new spec violates, other than the one whose run is ``shown``."""
-    others = [
-        c.name + " (by its old definition)" * c.holds_only_as_restated for c in found.counterexamples if c.name != shown
-    ]
-    if not others:
+    changes = [change for change in found.counterexamples if change.name != shown]
+    if not changes:
         return ""
+    others = [change.name + " (by its old definition)" * change.holds_only_as_restated for change in changes]
+    first, which = changes[0].name, "its run" if len(changes) == 1 else "the run of the first"
     return Hint(
         f"{'The new spec also violates' if shown else 'Both specs violate'} {listed(others)}",
-        command="To see such a run, add --property NAME",
-        python="To see such a run, print result.text(NAME)",
+        command=f"To see {which}, add --property {first}",
+        python=f'To see {which}, print result.text("{first}")',
     )
 
 
@@ -206,17 +231,26 @@ def _scope(found: Difference, part: Difference) -> str:
 
 
 def _properties(found: Difference) -> Iterator[Block]:
-    rows = []
+    rows: list[_Row] = []
     for change in found.notable:
-        new = change.new if change.old_statement is None else change.old_statement
-        description = change.described(healed=f"fixed{how_far_fixed(found, change.name)}")
-        rows.append((change.name, _status(change.old), _status(new), description))
-        if change.old_statement is not None:
-            rows.append(("... as redefined", "-", _status(change.new_statement), ""))
-    yield Table(("property", "old", "new", "change"), rows)
+        rows += _rows(change, change.described(healed=f"fixed{how_far_fixed(found, change.name)}"))
+    is_any_vacuous = any(Status(Outcome.VACUOUS.value) in row for row in rows)
+    yield Lines([Table(("property", "old", "new", "change"), rows), MEANING_OF_VACUOUS if is_any_vacuous else ""])
     counted_above = [name for name, *_ in property_table(found.counts)[1]] if found.counts else []
     if others := len({change.name for change in found.properties} - {c.name for c in found.notable} - {*counted_above}):
         yield f"{counted(others, 'other property holds', 'other properties hold')} in both specs."
+
+
+def _rows(change: PropertyChange, description: str) -> list[_Row]:
+    """A property with two definitions has a row for each. The ``description`` is beside the verdict that counts."""
+    if change.old_statement is None:
+        return [(change.name, _status(change.old), _status(change.new), description)]
+    does_old_count = change.old_statement.outcome is change.latest.outcome
+    on_old, on_new = (description, "") if does_old_count else ("by the old definition", description)
+    return [
+        (change.name, _status(change.old), _status(change.old_statement), on_old),
+        ("... as redefined", "-", _status(change.new_statement), on_new),
+    ]
 
 
 def _status(verdict: PropertyVerdict | None) -> Status | str:

@@ -1,7 +1,7 @@
 """The table of what a run can cost at most, before and after a change: the spec's own costs, and its actions' calls."""
 
 import math
-from collections.abc import Iterable
+from collections.abc import Collection
 from typing import Final
 
 from gangproof.designs.check.costs import figure_text
@@ -18,7 +18,6 @@ _MAX_ACTIONS: Final = 5
 """When a loop comes or goes, the figures of all its actions change."""
 _MAX_ACTIONS_OF_MANY_SETS: Final = 3
 """Each may have two rows, and each row names its set."""
-_HEADINGS: Final = ("most in one run", "before", "after")
 
 
 def cost_table(found: DiffRecord, among: str = "", *, prefers_named: bool = False) -> Block:
@@ -39,25 +38,41 @@ def cost_table(found: DiffRecord, among: str = "", *, prefers_named: bool = Fals
     # Falling figures must not hide the first that rises.
     shown = dict.fromkeys([*named, *actions[: _MAX_ACTIONS_OF_MANY_SETS if among else _MAX_ACTIONS], *rising[:1]])
 
-    def table(names: Iterable[str]) -> Table:
+    def table(names: Collection[str]) -> Table:
+        kinds = dict.fromkeys("cost" if name in found.totals else "action" for name in names)
+        headings = (" or ".join(kinds), "before", "after")
         if among:
             rows = [_row(found, shift) for name in names for shift in found.shifts if shift.name == name]
-            return Table((*_HEADINGS, "where"), rows)
-        return Table(_HEADINGS, [(name, *map(figure_text, figures[name])) for name in names])
+            return Table((*headings, "where"), rows)
+        return Table(headings, [(name, *map(figure_text, figures[name])) for name in names])
 
-    kinds = {"what a run costs": bool(named), "how often an action happens": len(shown) > len(named)}
+    kinds = {
+        "the highest total of each cost": bool(named),
+        "the most times that each action can happen": len(shown) > len(named),
+    }
     what = " and ".join(kind for kind, is_shown in kinds.items() if is_shown)
-    caption = f"This table shows {what} in the worst case{f', among {among}' if among else ''}:"
+    caption = f"This table shows {what} in one run, before and after the change{f', among {among}' if among else ''}:"
     blocks: list[Block] = [caption if shown else "", table(shown)]
     if not among and (ended := [name for name in actions if figures[name].increase == -math.inf]):
         blocks.insert(0, f"After the change, {listed(ended)} can no longer repeat for ever.")
+    if not among and (gone := [name for name in actions if _is_allowed_to_vanish(found, name, figures[name])]):
+        blocks.append(f"{listed(gone)} can no longer happen at all, which the new spec marks as allowed.")
     if others := [name for name in actions if name not in shown]:
         more = counted(len(others), "other action")
-        how = Hint(f"The table omits {more}", command="For all, add --json", python="For all, see most_calls")
+        how = Hint(
+            f"The change also alters this number for {more}",
+            command="To see all, add --json",
+            python="To see all, read most_calls",
+        )
         blocks += [Only(~Medium.PAGE, [how]), Only(Medium.PAGE, [Details(more, lambda: [table(others)])])]
     if same := [name for name in found.totals if name not in figures]:
         blocks.append(f"{listed(same)} {'is' if len(same) == 1 else 'are'} the same in {among}.")
     return Lines(blocks)
+
+
+def _is_allowed_to_vanish(found: DiffRecord, action: str, most: MostCalls) -> bool:
+    """Without the excuse, an action that can no longer happen is in the headline."""
+    return most.new == 0 and action in found.new.audit.need_not_fire
 
 
 def _row(found: DiffRecord, shift: Shift) -> tuple[str, ...]:
@@ -77,5 +92,5 @@ def same_costs(found: DiffRecord) -> str:
     """Say so if the runs differ and no figure does. Otherwise a reader may think that the figures are unknown."""
     is_known = not found.draws and all(part.most_calls for part in found.scopes or [found])
     if is_known and not found.costs and any(runs.trace is not None for runs in found.comparisons):
-        return "The change does not alter how often an action can happen in one run."
+        return "For each action, the most times that it can happen in one run is the same as before."
     return ""

@@ -3,6 +3,7 @@
 import functools
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from typing import Final
 
 from gangproof.designs.blocks import claim_sentences
 from gangproof.designs.check.costs import calls_text
@@ -17,6 +18,9 @@ from model.results.display.runs import TraceRun, run_of
 from model.results.trace import Trace
 from model.results.verdict import Outcome
 from model.semantics import Semantics
+
+_MAX_LISTED_CALLS: Final = 10
+"""A reader cannot follow a longer run in one sentence."""
 
 
 def failing_run(part: Difference, name: str, *, lead: Block = "", is_in_headline: bool = False) -> Iterator[Block]:
@@ -77,7 +81,7 @@ def inclusion_blocks(
 ) -> Iterator[Block]:
     """Yield whether one spec has every run of the other, and if not, a run that it lacks.
 
-    After a run that is ``shown``, another one gets only a sentence, unless it is the answer or that is ``verbose``.
+    Such a run decides only a refinement. Otherwise a terminal gets it in brief, unless that is ``verbose``.
     """
     if runs.trace is None or runs.parting is None:
         yield from (lead, f"{runs.summary}.")
@@ -85,16 +89,30 @@ def inclusion_blocks(
         how = "the same steps" if _is_prefix(shown, runs.trace) else "the same actions, but with other effects"
         if verbose:
             yield from (lead, f"{runs.summary}. The run above begins with {how}.")
-    elif shown is not None and not verbose and part.refines is None:
-        run = _drawn(part, runs.trace, runs.side, runs.summary, [lead])
-        place = f"{where(part)}, " if lead else ""
-        brief = f"{place}only the {runs.side} spec allows this run: {calls_text([s.call for s in runs.trace.steps])}."
-        yield Only(Medium.TERMINAL, [capitalised(brief) if runs.trace.steps else f"{runs.parting.sentence}."])
+    elif not verbose and part.refines is None:
+        caption = Only(~Medium.PAGE, [f"{runs.summary}:"]) if shown is None else ""
+        run = _drawn(part, runs.trace, runs.side, runs.summary, [lead, caption])
+        brief = _briefly(runs, f"{where(part)}, " if lead else "", with_cause=shown is None)
+        yield Only(Medium.TERMINAL, [brief])
         yield Only(~Medium.TERMINAL, [run, _parting_lines(runs.parting)])
     else:
         caption = Only(~Medium.PAGE, [f"{runs.summary}:"])  # a page has it as the heading
         run = _drawn(part, runs.trace, runs.side, runs.summary, [lead, caption])
         yield from (run, _parting_lines(runs.parting))
+
+
+def _briefly(runs: Inclusion, place: str, *, with_cause: bool) -> Block:
+    """Say in which direction the change goes, with a short run in full and a long one by its last step."""
+    assert runs.trace is not None
+    assert runs.parting is not None
+    effect = capitalised(f"{place}the change {'forbids some runs' if runs.side == 'old' else 'allows new runs'}.")
+    calls = [step.call for step in runs.trace.steps]
+    if not calls:
+        return f"{effect} {runs.parting.sentence}."
+    example = f"{effect} For example, only the {runs.side} spec allows"
+    if len(calls) > _MAX_LISTED_CALLS:
+        return f"{example} a certain run of {len(calls):,} steps, which ends with {calls[-1]}."
+    return Lines([f"{example} this run: {', '.join(calls)}.", _parting_lines(runs.parting) if with_cause else ""])
 
 
 def begins_with(trace: Trace | None, start: Trace) -> bool:
