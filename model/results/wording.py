@@ -8,6 +8,10 @@ from typing import Any, Final
 from gangproof.runtime.english import counted
 
 MAX_NAMES: Final = 3
+HOW_TO_ADD_INVARIANT: Final = (
+    "To add an invariant, write `@m.auxiliary` in the spec, above a function such as `def my_fact(): return "
+    "CONDITION`. The prover first proves that the condition is always true, and then relies on it."
+)
 
 
 class NumberedMember(int):

@@ -1,6 +1,7 @@
 """The answer of ``prove``, for one size or for any."""
 
 from collections.abc import Iterator, Sequence
+from typing import Final
 
 from gangproof.designs.blocks import (
     all_properties,
@@ -49,6 +50,8 @@ from model.results.main_properties import MAX_LISTED, provable
 from model.results.verdict import Outcome, changed
 from model.results.wording import listed
 
+_IN_WORDS: Final = {Outcome.VACUOUS: "not put to the test"}
+
 
 def proof_blocks(result: ProofRecord, *, verbose: bool) -> Iterator[Block]:
     """Yield the verdict, a violation, the main properties, what is not covered, and a failed induction step.
@@ -69,10 +72,16 @@ def proof_blocks(result: ProofRecord, *, verbose: bool) -> Iterator[Block]:
         yield command_block(result)
         if result.exclusion is not None:
             yield exclusion_lines(result.exclusion)
+    # The cause of UNKNOWN and its remedy belong beside the headline.
+    is_cause_first = result.outcome is Outcome.UNKNOWN
+    if is_cause_first:
+        yield from blocked_blocks(result)
     yield from _properties(result, verbose=verbose)
     if family is not None:
         yield from slice_blocks(family, result.refinement, verbose=verbose)
-    yield from _failure(result)
+    if not is_cause_first:
+        yield from blocked_blocks(result)
+    yield from _other_sizes(result)
     if verbose:
         yield searches_block(result)
         yield from _evidence(result)
@@ -111,9 +120,8 @@ def _properties(result: ProofRecord, *, verbose: bool) -> Iterator[Block]:
     yield Lines(closing)
 
 
-def _failure(result: ProofRecord) -> Iterator[Block]:
-    """Yield where the proof fails. For a proof at fixed sizes, add what other sizes have shown, and how to go on."""
-    yield from blocked_blocks(result)
+def _other_sizes(result: ProofRecord) -> Iterator[Block]:
+    """For a proof at fixed sizes, yield what other sizes have shown, and how to go on."""
     beyond = result.beyond
     if beyond is None or result.outcome is Outcome.VIOLATED:
         return
@@ -146,20 +154,33 @@ def finding_text(result: ProofRecord) -> str:
     return f"{claim}. {caution}" if caution else claim
 
 
-def reasons(result: ProofRecord, *, but: Claimed | None = None) -> Iterator[str]:
-    """Yield why properties are unknown or vacuous, and the reservations about a main one that holds."""
+def reasons(result: ProofRecord, *, but: Claimed | None = None) -> Iterator[Block]:
+    """Yield why properties are unknown or vacuous, and the reservations about a main one that holds.
+
+    Only the first cause of UNKNOWN is told, because the others often repeat its advice. ``but`` is told elsewhere.
+    """
     main = {verdict.name for verdict in result.main_verdicts}
     names: dict[tuple[Outcome, str], list[str]] = {}
     for verdict in result.properties:
         has_reservation = verdict.basis is Basis.RESERVATION and verdict.name in main
-        is_told_below = but is not None and but.verdict.name == verdict.name
-        if (has_reservation or verdict.outcome in (Outcome.UNKNOWN, Outcome.VACUOUS)) and not is_told_below:
+        is_told_elsewhere = but is not None and but.verdict.name == verdict.name
+        if (has_reservation or verdict.outcome in (Outcome.UNKNOWN, Outcome.VACUOUS)) and not is_told_elsewhere:
             names.setdefault((verdict.outcome, verdict.how), []).append(verdict.name)
+    is_cause_told, further = but is not None, list[str]()
     for (outcome, how), alike in names.items():
-        if outcome is Outcome.UNKNOWN:
-            yield not_proved_text(alike, how)
+        if outcome is not Outcome.UNKNOWN:
+            yield f"{named(alike, 'properties')} ({_IN_WORDS.get(outcome, outcome.value)}): {how}."
+        elif is_cause_told:
+            further += alike
         else:
-            yield f"{named(alike, 'properties')} ({outcome.value}): {how}."
+            is_cause_told = True
+            yield not_proved_text(alike, how)
+    if further:
+        yield Hint(
+            f"The proof of {named(further, 'properties')} fails too",
+            command="To see why, add --verbose",
+            python=f'To see why, print result["{further[0]}"]',
+        )
 
 
 def remarks(result: ProofRecord, *, verbose: bool = False) -> Iterator[Block]:
@@ -180,16 +201,21 @@ def remarks(result: ProofRecord, *, verbose: bool = False) -> Iterator[Block]:
     if result.family is not None:
         yield from basis_text(result.family, result, verbose=verbose)
     elif result.parameters and any(verdict.outcome is Outcome.HOLDS for verdict in result.properties):
-        yield instance_text("The proof covers only", result.parameters) + "."
+        is_green = result.outcome is Outcome.HOLDS
+        covered = "The proof covers only" if is_green else "The properties that hold are proved only for"
+        yield instance_text(covered, result.parameters) + "."
         if result.for_any_values:
             yield Hint(python="To prove this for every size and value, pass any_values=True")
 
 
 def _left_out_hint(result: ProofRecord, left_out: Sequence[str]) -> Hint:
     statement = f"The proof leaves out {_left_out_text(result, left_out)}"
-    if result.family and not result.beyond and set(provable(result.family.machine)) & set(left_out):
-        advice = "To prove another property, name it with"
-        return Hint(statement, command=f"{advice} --only", python=f"{advice} only=")
+    supported = provable(result.family.machine) if result.family and not result.beyond else []
+    main = {claim.name for claim in result.main}
+    if candidates := sorted((name for name in left_out if name in supported), key=lambda name: name not in main):
+        name = candidates[0]
+        advice = f"To try a proof of {name},"
+        return Hint(statement, command=f"{advice} use --only {name}", python=f'{advice} pass only="{name}"')
     advice = "To test what is left out, use"
     return Hint(statement, command=f"{advice} `gangproof check`", python=f"{advice} gangproof.check")
 

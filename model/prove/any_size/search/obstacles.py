@@ -15,9 +15,9 @@ from model.prove.any_size.logic.tails import SideCondition
 from model.prove.any_size.printing import claim_text
 from model.prove.any_size.search.samples import Samples
 from model.results.argument import ProofStage
-from model.results.wording import listed
+from model.results.wording import HOW_TO_ADD_INVARIANT, listed
 
-EXCLUDE_IT: Final = "If no run reaches this state, exclude it with an @m.auxiliary invariant."
+EXCLUDE_IT: Final = f"If no run reaches this state, add an invariant that is false in it. {HOW_TO_ADD_INVARIANT}"
 SIMPLIFY_IT: Final = (
     "The formulas of this spec are too large for the solver, so neither --effort nor a further invariant will help. "
     "Nest fewer quantifiers (all, any, sum, argmin) in the guards and the property. "
@@ -68,19 +68,24 @@ class Obstacle:
 def unrefuted(stuck: Stuck, part: ProofPart, unproved: ProofStage | None) -> Obstacle:
     """The stages do not refute ``stuck``, and the fact ``unproved`` seemed to come next."""
     reason, description = _STUCK[part]
-    if unproved is not None:
-        reason += f". In such a state, the prover cannot show that {claim_text(unproved.symbols, unproved.body)}"
+    missing = ""
+    if unproved is not None:  # it is a step of a proof by contradiction, and would look false as a claim about the spec
+        missing = (
+            " The prover supposed such a state in order to derive a contradiction. It got stuck on this fact, which "
+            f"has to be true only in that supposed state: {claim_text(unproved.symbols, unproved.body)}."
+        )
     advice = (
-        f"The prover cannot rule out a state in which {description}, but found none at small sizes. Give the reason as "
-        "an @m.auxiliary invariant, such as that a gang fits whenever no other holds anything."
+        f"The prover cannot rule out a state in which {description}, but found none at small sizes.{missing} "
+        "Add an invariant that says why no run gets there, such as that a gang fits whenever no other holds anything. "
+        f"{HOW_TO_ADD_INVARIANT}"
     )
-    shown = f"The prover cannot rule out the state below, in which {description}. {EXCLUDE_IT}"
+    shown = f"The prover cannot rule out the state below, in which {description}.{missing} {EXCLUDE_IT}"
     return Obstacle(reason, advice, all_of([*stuck.disabled.values(), *stuck.conditions]), describe=lambda _: shown)
 
 
 def not_inductive(step: str) -> Obstacle:
     """``step`` may break a safety property."""
-    advice = f"If {step} cannot break the property, state the reason as an @m.auxiliary invariant."
+    advice = f"If {step} cannot break the property, add an invariant that says why. {HOW_TO_ADD_INVARIANT}"
     return Obstacle(f"{step} may break the property", advice)
 
 
@@ -88,7 +93,10 @@ def unproved_range(end: End, step: SymbolicStep | None) -> Obstacle:
     """``end`` has no proof. ``step`` may go beyond it, if that is the known cause."""
     variable = end.variable.label
     reason = f"the variable {variable} may leave its range"
-    advice = f"A run would stop at the end of the range of {variable}. Widen it, or add an @m.auxiliary invariant."
+    advice = (
+        f"A run would stop at the end of the range of {variable}. Widen the range, or add an invariant that says why "
+        f"no run gets there. {HOW_TO_ADD_INVARIANT}"
+    )
     if step is None:
         return Obstacle(reason, advice)
     shown = f"The prover cannot rule out the state below, from which {step.name} leaves that range. {EXCLUDE_IT}"
@@ -107,10 +115,13 @@ def unproved_deduction(text: str, condition: SideCondition, logic: Consequences)
         step = logic.steps[condition.action.name]
         is_wrong = all_of([*step.guards, no(step.across(freshened(condition.body)))])
         fails = closed("any", (*step.symbols, *condition.symbols), is_wrong)
-    needs = f"The proof needs that from some point on, {text}."
+    needs = (
+        "The prover supposed a run that violates the property, in order to derive a contradiction. It must show that "
+        f"in this supposed run, from some point on, {text}."
+    )
     advice = (
-        f"{needs} The prover cannot rule out that {doubt}. Give the reason as an @m.auxiliary invariant, or give the "
-        "property rank=FUNCTION with other numbers that fall while it waits."
+        f"{needs} The prover cannot rule out that {doubt}. Add an invariant that says why, or give the "
+        f"property rank=FUNCTION with other numbers that fall while it waits. {HOW_TO_ADD_INVARIANT}"
     )
     shown = f"{needs} The prover cannot rule out the state below, in which {doubt}. {EXCLUDE_IT}"
     return Obstacle("the prover cannot show that every loop ends", advice, fails, describe=lambda _: shown)
