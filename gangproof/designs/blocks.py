@@ -1,6 +1,7 @@
 """The blocks that several answers about a spec share."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Final
 
 from gangproof.output.document import Block, Code, Details, Hint, Lines, Medium, Only, Section, Status, Table
 from gangproof.runtime.english import counted
@@ -13,6 +14,10 @@ from model.results.verdict import Outcome, PropertyVerdict
 from model.results.wording import assignment, listed_briefly, with_subject
 from specs._support.design_rules import description
 
+MEANING_OF_VACUOUS: Final = (
+    '"Vacuous" means that the property tests nothing, usually because the situation that it is about never arises.'
+)
+
 
 def heading(spec: str, parameters: Mapping[str, object], subject: str) -> str:
     """Return the first line of an answer, which says what it is about."""
@@ -20,8 +25,15 @@ def heading(spec: str, parameters: Mapping[str, object], subject: str) -> str:
 
 
 def spec_line(spec: str, subject: str) -> Lines:
-    """Say what an answer is about, if its first line is the verdict."""
-    return Lines([with_subject(f"spec: {spec}", subject)])
+    """Say what an answer is about."""
+    return Lines([heading(spec, {}, subject)])
+
+
+def below_spec_line(spec: str, subject: str, blocks: Iterable[Block]) -> Iterator[Block]:
+    """Yield the ``blocks`` of an answer, with the `spec_line` directly above the first."""
+    rest = iter(blocks)
+    yield Lines([spec_line(spec, subject), next(rest, "")])
+    yield from rest
 
 
 def instance_text(spec: str, parameters: Mapping[str, object]) -> str:
@@ -56,7 +68,9 @@ def main_table(main: Sequence[MainVerdict]) -> Block:
     """Return a row for each main property. Markdown has no table without a head."""
     rows = [(verdict.name, Status(verdict.word), verdict.sentence) for verdict in main]
     with_head = Table(("property", "verdict", "what it says"), rows)
-    return Lines([Only(Medium.COMMENT, [with_head]), Only(~Medium.COMMENT, [Table((), rows)])])
+    is_any_vacuous = any(verdict.word == Outcome.VACUOUS.value for verdict in main)
+    legend = MEANING_OF_VACUOUS if is_any_vacuous else ""
+    return Lines([Only(Medium.COMMENT, [with_head]), Only(~Medium.COMMENT, [Table((), rows)]), legend])
 
 
 def properties_table(properties: Iterable[PropertyVerdict]) -> Table:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal, TypedDict
 
-from gangproof.designs.blocks import spec_line
+from gangproof.designs.blocks import below_spec_line
 from gangproof.designs.guards import guard_blocks
 from gangproof.designs.json import steps_json
 from gangproof.designs.specs import Spec, check_properties, current_machine, header, takes_parameters
@@ -104,6 +104,9 @@ class Explained(Answer):
 
     def document(self) -> Iterator[Block]:
         """Yield the run to the state, and why the action is enabled there or not."""
+        return below_spec_line(self.spec, self.about, self._blocks())
+
+    def _blocks(self) -> Iterator[Block]:
         if (reached := self.reached) is not None:
             yield Headline(_headline(self.condition or "", reached))
             if reached.trace is not None:
@@ -111,7 +114,6 @@ class Explained(Answer):
                 yield "" if reached.note is None else f"Note on this run: {reached.note}."
         if self.enabling is not None:
             yield from guard_blocks(self.enabling, self.place)
-        yield spec_line(self.spec, self.about)
 
 
 def _headline(condition: str, reached: Reached) -> str:

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Literal
 
-from gangproof.designs.blocks import spec_line
+from gangproof.designs.blocks import below_spec_line
 from gangproof.designs.guards import guard_blocks
 from gangproof.designs.json import steps_json
 from gangproof.designs.specs import Instance, Spec, command_arguments, current_machine, header, takes_parameters
@@ -85,6 +85,9 @@ class Replay(Answer, Replayed):
 
     def document(self) -> Iterator[Block]:
         """Yield the verdict, the guard of a disabled action, and the valid part of the run."""
+        return below_spec_line(self.spec, self.about, self._blocks())
+
+    def _blocks(self) -> Iterator[Block]:
         if self.problem is None:
             yield Headline(f"VALID run of {self.spec}: the spec allows the trace's {in_steps(self.steps)}.")
         else:
@@ -97,7 +100,6 @@ class Replay(Answer, Replayed):
             if trace.violated:
                 yield f"This run violates {trace.violated}{f': {trace.claim}' if trace.claim else '.'}"
             yield run_of(trace, as_table=not trace.violated)
-        yield spec_line(self.spec, self.about)
 
 
 @takes_parameters

@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from gangproof.designs.blocks import instance_text, spec_line
+from gangproof.designs.blocks import below_spec_line, instance_text
 from gangproof.designs.specs import Spec, instance_for, takes_parameters
 from gangproof.output.answer import Answer, Json
-from gangproof.output.document import Block, Code, Headline, Hint, Table
+from gangproof.output.document import Block, Code, Headline, Medium, Only, Section, Table
 from gangproof.runtime.arguments import fields_of
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress, states
@@ -67,37 +67,37 @@ class Refinement(Answer, SliceReport):
 
     def document(self, *, verbose: bool = False) -> Iterator[Block]:
         """Yield the verdict. ``verbose`` adds how actions and properties map to the slice."""
+        return below_spec_line(self.full.name, subject_of(self.full), self._blocks(verbose=verbose))
+
+    def _blocks(self, *, verbose: bool) -> Iterator[Block]:
         name, abstraction = self.full.name, instance_text(self.small.name, self.small.parameters)
+        meaning = "A slice is a simplified version of a spec, which gangproof proves in its place."
         if self.first_bad is not None:
             yield Headline(
-                f"VIOLATED: {name} can do something that its simplified version, the slice {abstraction}, cannot. "
-                f"A proof about the slice therefore says nothing about {name}."
+                f"VIOLATED: the spec {name} can do something that its slice cannot. {meaning} "
+                f"So a proof about this slice says nothing about the spec {name}."
             )
+            yield f"The slice is {abstraction}. It does not allow this step:"
             yield Code(self.first_bad.text)
-        else:
-            yield Headline(
-                f"HOLDS: {name} behaves like its simplified version, the slice {abstraction}. "
-                f"At these sizes, what is proved for the slice also holds for {name}."
-            )
-            yield (
-                f"The check compared all {self.steps:,} steps in the {self.states:,} states of {name}. "
-                f"Each is a step of the slice, or leaves the slice unchanged."
-            )
-            if not verbose:
-                yield Hint(command="To see how each action and property maps to the slice, add --verbose")
-                yield spec_line(name, subject_of(self.full))
-                return
-            yield f"{self.stutters:,} steps leave the slice unchanged. The slice has {self.slice_states:,} states."
-            yield Table(
-                ("action", "in the slice"), [(action, ", ".join(seen)) for action, seen in self.seen_as.items()]
-            )
-            follows = self.definition.follows
-            rows = [
-                (claim.name, ", ".join(follows[claim.name])) for claim in self.full.properties if claim.name in follows
-            ]
-            yield Table(("property", "implied by these properties of the slice"), rows)
-            yield left_out_table(self.definition, self.full)
-        yield spec_line(self.full.name, subject_of(self.full))
+            return
+        yield Headline(
+            f"HOLDS: the spec {name} behaves like its slice. {meaning} "
+            "At the sizes below, each invariant that is proved for the slice also holds for the whole spec."
+        )
+        yield (
+            f"The check compared all {self.steps:,} steps in the {self.states:,} states of the spec with "
+            f"{abstraction}. The slice allows each step, or the step changes only details that the slice leaves out."
+        )
+        if not verbose:
+            command = Code(f"gangproof prove {name} --any-size")
+            yield Only(Medium.TERMINAL, [Section("To prove the slice's invariants for any size, run:", [command])])
+            return
+        yield f"{self.stutters:,} steps leave the slice unchanged. The slice has {self.slice_states:,} states."
+        yield Table(("action", "in the slice"), [(action, ", ".join(seen)) for action, seen in self.seen_as.items()])
+        follows = self.definition.follows
+        rows = [(claim.name, ", ".join(follows[claim.name])) for claim in self.full.properties if claim.name in follows]
+        yield Table(("property", "implied by these properties of the slice"), rows)
+        yield left_out_table(self.definition, self.full)
 
 
 def left_out_table(definition: Slice, full: Machine) -> Table:

@@ -9,11 +9,12 @@ from collections.abc import Container, Iterator
 from gangproof.output.document import Block, Hint
 from gangproof.runtime.deadline import StopReason
 from gangproof.runtime.diagnostic import Diagnostic, first_doubt
-from gangproof.runtime.english import counted
+from gangproof.runtime.english import capitalised, counted
 from model.language import Machine
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.results.basis import Basis
 from model.results.covered import Covered, in_sets
+from model.results.doubts import ResultCode
 from model.results.drawn import Draws, SmallValues
 from model.results.leading import traced_violations
 from model.results.main_properties import why_unprovable
@@ -42,7 +43,7 @@ def finding_text(verdict: Verdict, shown: str | None = None) -> str:
     elif verdict.outcome is Outcome.HOLDS:
         sentences = _holding(verdict)
     elif verdict.outcome is Outcome.UNKNOWN:
-        sentences = [_undecided(verdict), _searched_in_vain(verdict)]
+        sentences = [_undecided(verdict), "" if _is_extent_told_later(verdict) else _searched_in_vain(verdict)]
     else:
         sentences = [_untested(verdict), _searched_in_vain(verdict)]
     if verdict.ranges is not None and told is None:
@@ -101,7 +102,9 @@ def _violation(verdict: Verdict, told: PropertyVerdict) -> list[str]:
     if names := named_beside(verdict, told):
         sentences.append(f"Also violated: {listed_briefly(names)}")
     if verdict.draws is not None and told.is_known:
-        sentences.append(f"No other violation was found {_searched_by_draws(verdict, verdict.draws)}")
+        sentences.append(
+            f"The check found no other violation when it tried {_searched_by_draws(verdict, verdict.draws)}"
+        )
     return sentences
 
 
@@ -238,7 +241,7 @@ def _undecided(verdict: Verdict) -> str:
     if verdict.likely_mistake is not None:
         return f"no property is violated, but the spec has a likely mistake at {verdict.likely_mistake}"
     if (doubt := doubt_in_headline(verdict)) is not None:
-        return f"no violation was found, but that may mean nothing: {doubt.rstrip('.')}"
+        return _doubt_text(doubt)
     undecided = [result for result in verdict.properties if result.outcome is Outcome.UNKNOWN]
     if undecided:
         names = [result.name for result in undecided if result.how == undecided[0].how]
@@ -246,12 +249,28 @@ def _undecided(verdict: Verdict) -> str:
     return "no violation was found, but a limit ended the search for parts of the spec that are never used"
 
 
+def _doubt_text(doubt: Diagnostic) -> str:
+    cause = doubt.rstrip(".")
+    is_deadlock = doubt.code is ResultCode.HIDDEN_DEADLOCK
+    limit = "the spec may hide a deadlock" if is_deadlock else "that result is not reliable"
+    if doubt.place is not None:
+        cause = f"The cause is at {cause}"
+    else:  # other warnings may begin with a name, which must not get a capital
+        cause = capitalised(cause) if is_deadlock else f"The reason is that {cause}"
+    return f"no violation was found, but {limit}. {cause}"
+
+
+def _is_extent_told_later(verdict: Verdict) -> bool:
+    """The headline then ends with the remedy, and the `remarks` say what was searched."""
+    return verdict.draws is not None and doubt_in_headline(verdict) is not None
+
+
 def _searched_in_vain(verdict: Verdict) -> str:
     """Say how far a search without a violation has looked, unless it has covered all that the user has asked for."""
     if verdict.ranges is not None:
         return f"No violation was found in {_in_ranges(verdict.ranges)}"
     if verdict.draws is not None:
-        return f"No violation was found {_searched_by_draws(verdict, verdict.draws)}"
+        return f"The check found no violation when it tried {_searched_by_draws(verdict, verdict.draws)}"
     if not verdict.coverage.complete and verdict.coverage.distinct_states and not verdict.what_to_run:
         return f"No violation was found in the {counted(verdict.coverage.distinct_states, 'state')} that it reached"
     return ""
@@ -261,8 +280,8 @@ def _searched_by_draws(verdict: Verdict, draws: Draws) -> str:
     small = draws.small_values
     already_violated = {result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED}
     if small is not None and already_violated.issuperset(small.violated):
-        return f"for {_in_small_values(verdict, small)}"
-    return f"in {_sample(verdict, draws)}"
+        return _in_small_values(verdict, small)
+    return _sample(verdict, draws)
 
 
 def _untested(verdict: Verdict) -> str:
@@ -361,12 +380,14 @@ def _remarks_on_goals(verdict: Verdict) -> Iterator[str]:
 def _remarks_on_draws(verdict: Verdict, draws: Draws) -> Iterator[Block]:
     if verdict.outcome is Outcome.VIOLATED:
         return
+    if _is_extent_told_later(verdict):
+        yield f"{_searched_in_vain(verdict)}."
     small = draws.small_values
     if small is not None:
         yield from small.limits
     if small is not None and not small.violated:
         yield from _remarks_on_goals(verdict)
-        yield f"Beyond those values, the check tried {_sample(verdict, draws)}."
+        yield f"The check also tried {_sample(verdict, draws)}."
     if verdict.outcome is Outcome.HOLDS and draws.not_drawn:
         yield f"The check never varied {format_values(draws.not_drawn)}."
     if draws.ran_out_of == "sets":

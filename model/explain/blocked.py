@@ -180,7 +180,7 @@ def blocked_lines(
         mark = call.reasoner.naming.edits.mark(call.instance.action)
         subject = opening + marked(call.reasoner.semantics.call(call.instance), mark)
         heading = f"{subject} cannot happen" + (
-            " anywhere in the loop, because even at best" if is_in_loop else ", because"
+            " anywhere in the loop. Where it comes closest, it is blocked because" if is_in_loop else ", because"
         )
         lines = obstacle_lines(call, history)
         if call.distance.lacks_precondition and not any(line.depth for line in lines):

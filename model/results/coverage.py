@@ -3,12 +3,15 @@
 These are not violations, but show where a spec does less than intended. A *case* is a state with an action's arguments.
 """
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from gangproof.runtime.diagnostic import Diagnostic
+from gangproof.runtime.english import plural
 from model.results.doubts import ResultCode
 from model.results.json_types.coverage import BlockedJson, CoverageJson, ValuesJson
 from model.results.trace import Trace
+from model.results.wording import listed
 
 Arguments = tuple[tuple[str, str], ...]
 
@@ -67,11 +70,6 @@ class Idle:
     idle: int
     fired: int
 
-    @property
-    def text(self) -> str:
-        """In words."""
-        return f"{self.idle:,} of the {self.fired:,} steps of the action {self.action} change nothing"
-
 
 @dataclass(frozen=True, slots=True)
 class Stuck:
@@ -97,7 +95,7 @@ class Unseen:
     @property
     def warnings(self) -> tuple[Diagnostic, ...]:
         """The findings that are probably mistakes in the spec. The verdict has its own warning about ``stuck``."""
-        found = [Diagnostic.note(ResultCode.IDLE_ACTION, idle.text) for idle in self.idle]
+        found = [_idle_warning([idle.action for idle in self.idle])] if self.idle else []
         if self.unfinished is not None:
             found.append(
                 Diagnostic.note(
@@ -123,6 +121,15 @@ class Unseen:
             else {"states": self.stuck.states, "trace_length": len(self.stuck.trace)},
             "unfinished": self.unfinished,
         }
+
+
+def _idle_warning(actions: Sequence[str]) -> Diagnostic:
+    return Diagnostic.note(
+        ResultCode.IDLE_ACTION,
+        f"the {plural('action', len(actions))} {listed(actions)} can happen and change nothing. Such a step is no "
+        "error in itself, so you can ignore this warning if you intend it. Otherwise, add a require() so that the "
+        "action happens only when it has work to do",
+    )
 
 
 def values_json(taken: Taken) -> ValuesJson:

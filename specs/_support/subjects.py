@@ -16,6 +16,8 @@ from specs._support.parameters import shown
 from specs.registry import SOURCE_DESIGNS
 
 _DOCUMENT: Final = "the design document"
+_OF_SCHEDULER: Final = "the scheduler's design document"
+_UNTESTED_LIMIT: Final = "This was not really tested, because {}. To test it, add --scopes."
 _MODELLED: Final = {
     ("yunikorn", "current"): "the code of YuniKorn near 1.9.0",
     ("ray", "current"): "the code of Ray 2.60",
@@ -82,7 +84,10 @@ def remark_on_code(machine: Machine) -> str:
     if _subject(machine).kind is not _SubjectKind.CODE:
         return ""
     if name in _CODE_BY_DEFAULT:
-        return f"This answer is about the released code. `gangproof prove {name} --any` is about {_DOCUMENT} instead."
+        return (
+            f"This answer is about the released code. `gangproof prove {name} --any` is about the scheduler's "
+            "design document instead."
+        )
     if name == "volcano" and not machine.parameters.get("bind_failures"):
         return "Here no binding of a pod fails. With bind_failures=1, a gang can be left partly bound."
     return ""
@@ -97,10 +102,10 @@ def untested_limits(machine: Machine) -> dict[str, str]:
         capacity = given["capacity"]
         room = sum(capacity) if isinstance(capacity, list | tuple) else capacity * given["nodes"]
         if room <= given["quota"] and not given.get("leaf_quota"):
-            return {"quota_never_exceeded": "Here the nodes are too small to exceed it. --scopes adds tight_quota."}
+            return {"quota_never_exceeded": _UNTESTED_LIMIT.format("the nodes are too small to exceed the quota")}
     is_ray = design == "ray" and "maximum" in scopes and type(given.get("max_workers")) is int
     if is_ray and not given.get("reconfigure") and 0 < given.get("instances", 0) <= given["max_workers"]:
-        sentence = "Here there are too few instances to exceed it. --scopes tests more."
+        sentence = _UNTESTED_LIMIT.format("there are too few instances to exceed the maximum")
         return dict.fromkeys(("queued_within_maximum", "maximum_is_enforced"), sentence)
     return {}
 
@@ -147,4 +152,4 @@ def _bundled_subject(machine: Machine, file: Path, values: Mapping[str, Any]) ->
         return _Subject(_SubjectKind.OTHER)
     if is_varied or (edition and selects_a_variation(root.name, values)):
         return _Subject(_SubjectKind.DOCUMENT, f"a variation of {_DOCUMENT}")
-    return _Subject(_SubjectKind.DOCUMENT, f"{_DOCUMENT}, in design.py" if file.name == "design.py" else _DOCUMENT)
+    return _Subject(_SubjectKind.DOCUMENT, f"{_DOCUMENT}, in design.py" if file.name == "design.py" else _OF_SCHEDULER)

@@ -41,7 +41,7 @@ from gangproof.designs.check.properties import (
 from gangproof.designs.verdict_text import doubt_in_headline, draws_statistics, remarks, sizes_text, told_violation
 from gangproof.output.document import Block, Code, Hint, Lines, Section, Table
 from model.results.display.runs import run_of
-from model.results.doubts import ResultCode
+from model.results.doubts import ResultCode, hidden_deadlocks
 from model.results.leading import traced_violations
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import format_values
@@ -57,6 +57,9 @@ def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_rep
     shown_cost, shown = (shown, None) if shown in verdict.costs else (None, shown)
     told = _told_property(verdict, shown)
     yield from _introduction(verdict, told, shown, verbose=verbose)
+    exclusion = verdict.draws.exclusion if verdict.draws and told == verdict.leading_violation else None
+    if exclusion and told is None:  # it is about the configuration in the headline, and often the remedy
+        yield exclusion_lines(exclusion)
 
     if told is not None and told.trace is not None:
         yield from run_blocks(told, verbose=verbose)
@@ -81,8 +84,8 @@ def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_rep
         yield from cost_blocks(verdict.costs, shown_cost, verbose=verbose)
     yield Lines([*others, *remarks(verdict)])
     yield from _closing(verdict, verbose=verbose)
-    if verdict.draws and verdict.draws.exclusion and told == verdict.leading_violation:
-        yield exclusion_lines(verdict.draws.exclusion)
+    if exclusion and told is not None:
+        yield exclusion_lines(exclusion)
 
 
 def how_to_repeat(command: str) -> Section:
@@ -178,10 +181,11 @@ def _closing(verdict: Verdict, *, verbose: bool) -> Iterator[Block]:
 
 
 def _further_warnings(verdict: Verdict) -> list[str]:
-    """Leave out the warning that the headline quotes, and the notes that only follow from an incomplete search."""
-    quoted, is_cut_short = doubt_in_headline(verdict), not verdict.coverage.complete
-    return [
-        warning
-        for warning in verdict.warnings
-        if warning is not quoted and not (is_cut_short and warning.code is ResultCode.UNFINISHED)
-    ]
+    """Leave out the warning that the headline quotes, and the notes that only follow from the verdict's cause."""
+    quoted = doubt_in_headline(verdict)
+    is_implied = {
+        ResultCode.UNFINISHED: not verdict.coverage.complete,
+        ResultCode.IDLE_ACTION: bool(hidden_deadlocks(verdict.warnings) or verdict.audit.loose_ends),
+    }
+    implied = [code for code, is_so in is_implied.items() if is_so]
+    return [warning for warning in verdict.warnings if warning is not quoted and warning.code not in implied]

@@ -37,7 +37,11 @@ def cost_blocks(costs: Mapping[str, Total], shown: str | None, *, verbose: bool 
             by_loop.setdefault(loop, []).append(name)
     for name, *others in by_loop.values():
         also = f" The loop also adds to {listed(others)}." if others else ""
-        how = Hint(command=f"To see the loop, add --property {name}", python=f"The loop is in costs[{name!r}].trace")
+        how = Hint(
+            "A total is for your information, and does not affect the verdict",
+            command=f"To see the loop, add --property {name}",
+            python=f"The loop is in costs[{name!r}].trace",
+        )
         yield Lines([f"{_loop_text(costs[name], verbose=verbose)}{also} {_fairness_text(costs[name])}", how])
 
 
@@ -62,13 +66,15 @@ def _loop_text(total: Total, *, verbose: bool) -> str:
     added = sum(amount for step, amount in total.additions.items() if step > start)
     if not verbose:
         actions = listed_briefly(list(dict.fromkeys(step.action for step in total.trace.steps[start:])))
-        return f"{total.cell} has no limit, because a loop of {actions} adds {added:,} each time."
+        return (
+            f"{total.cell} has no limit, because each round of a loop adds {added:,}. The loop consists of {actions}."
+        )
     when = f"After {calls_text(calls[:start])}" if start else "From the start"
     return f"{total.cell} has no limit. {when}, this loop adds {added:,} each time: {calls_text(calls[start:])}."
 
 
 def _fairness_text(total: Total) -> str:
     if total.is_fair:
-        return "Nothing that the spec assumes ends this loop."
+        return "The spec allows this loop to repeat for ever."
     verb = "is" if len(total.delayed) == 1 else "are"
     return f"The loop goes on only as long as {listed(total.delayed)} {verb} delayed."

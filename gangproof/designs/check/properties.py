@@ -10,6 +10,7 @@ explains its first cause, and only names what follows from that. An empty string
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from gangproof.designs.blocks import (
     also_violated,
@@ -19,9 +20,12 @@ from gangproof.designs.blocks import (
     properties_table,
 )
 from gangproof.designs.check.coverage import never_taken_text, unseen_blocks, why_never
-from gangproof.designs.verdict_text import named_beside, vacuous_in_headline
-from gangproof.output.document import Block, Hint, Table
+from gangproof.designs.verdict_text import named_beside, sizes_text, vacuous_in_headline
+from gangproof.output.document import Block, Hint, Lines, Table
+from model.language.terms.properties import DEADLOCK_FREE
 from model.results.basis import Basis
+from model.results.doubts import hidden_deadlocks
+from model.results.leading import MainVerdict
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import MAX_NAMES, listed, listed_briefly
 
@@ -49,9 +53,16 @@ def all_in_tables(verdict: Verdict, told: PropertyVerdict | None) -> Iterator[Bl
 
 def main_properties_table(verdict: Verdict) -> Block:
     """Return the table of the main properties, unless it would only repeat the headline, or seem to contradict it."""
-    main = verdict.main_verdicts
+    main = [_with_reservation(verdict, row) for row in verdict.main_verdicts]
     is_any_decided = any(row.result.outcome is not Outcome.UNKNOWN for row in main)
     return main_table(main) if is_any_decided and verdict.outcome is not Outcome.VACUOUS else ""
+
+
+def _with_reservation(verdict: Verdict, row: MainVerdict) -> MainVerdict:
+    """Beside the warning of a hidden deadlock, a bare "deadlock_free holds" would read as a contradiction."""
+    if row.name != DEADLOCK_FREE or row.result.outcome is not Outcome.HOLDS or not hidden_deadlocks(verdict.warnings):
+        return row
+    return replace(row, sentence=f"{row.sentence} But that action may make no progress.")
 
 
 def first_cause(verdict: Verdict) -> Iterator[Block]:
@@ -99,8 +110,13 @@ def _advice_on_vacuity(verdict: Verdict) -> Block:
         name, aim = told.name, "that situation occurs"
     else:  # the headline or a warning says what to do
         return Hint(command="To list all properties, add --verbose")
-    return (
-        f"Choose parameters with which {aim}, or correct the spec. If this is intended, say so with m.excuse({name})."
+    sizes = "" if verdict.scopes else sizes_text(verdict)
+    return Lines(
+        [
+            f"The check used {sizes}." if sizes else "",
+            f"Choose parameters with which {aim}, or correct the spec. If this is intended, add m.excuse({name}) to "
+            "the spec.",
+        ]
     )
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any, Final
 
 import model.conform
-from gangproof.designs.blocks import spec_line
+from gangproof.designs.blocks import below_spec_line
 from gangproof.designs.conform.answer import conformance_blocks
 from gangproof.designs.conform.json import CONFORM
 from gangproof.designs.specs import Instance, Spec, current_machine, machine, takes_parameters
@@ -50,9 +50,9 @@ class Conformed(Answer, Conformance):
 
     def document(self, *, show_run: bool = False, verbose: bool = False) -> Iterator[Block]:
         """Yield the answer. ``show_run`` adds a run that explains the log."""
-        yield from conformance_blocks(self.machine, self, show_run=show_run, verbose=verbose)
-        if self.parameters:  # the log may have been audited without a machine
-            yield spec_line(self.spec, subject_of(self.machine))
+        blocks = conformance_blocks(self.machine, self, show_run=show_run, verbose=verbose)
+        # The log may have been audited without a machine.
+        yield from below_spec_line(self.spec, subject_of(self.machine), blocks) if self.parameters else blocks
 
 
 @takes_parameters

@@ -40,7 +40,7 @@ _UNTAKEN: Final = {
 def document(result: DriverRecord, command: Sequence[str], *, verbose: bool = False) -> Iterator[Block]:
     """Yield the outcome, the failing run or the actions covered, and the limits of the answer."""
     sentence, _, log = _headline(result).partition("\n")
-    yield Lines([Headline(sentence), Code(log)])
+    yield Lines([spec_line(result.machine.name, subject_of(result.machine)), Headline(sentence), Code(log)])
     if failure := result.failure:
         yield _run_table(failure)
         yield from cause(failure, verbose=verbose)
@@ -55,7 +55,6 @@ def document(result: DriverRecord, command: Sequence[str], *, verbose: bool = Fa
         yield from _statistics(result)
     else:
         yield Details("What the test sent and compared", lambda: _statistics(result))
-    yield spec_line(result.machine.name, subject_of(result.machine))
     if result.file and command:
         replay = shlex.join([*command, "--replay", result.file])
         yield Section(f"The inputs are saved in {result.file}. To send them again, run:", [Code(replay)])

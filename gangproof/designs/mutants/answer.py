@@ -61,12 +61,15 @@ class MutantReport(Answer):
             for trial in self.trials:
                 yield from _trial(self.mutants[trial.spec, trial.name], trial)
             return
-        yield Headline(_summary(self.trials))
-        for spec in dict.fromkeys(trial.spec for trial in self.trials):
+        summary, specs = Headline(_summary(self.trials)), dict.fromkeys(trial.spec for trial in self.trials)
+        if len(specs) != 1:
+            yield summary
+        for spec in specs:
             trials = [trial for trial in self.trials if trial.spec == spec]
-            yield Lines([heading(spec, {}, subjects_text(trial.about for trial in trials))])
+            title = heading(spec, {}, subjects_text(trial.about for trial in trials))
+            yield Lines([title, summary if len(specs) == 1 else ""])
             rows = [(trial.name, "-" if trial.steps is None else trial.steps, _breaks(trial)) for trial in trials]
-            yield Table(("mutant", "steps", "caught by"), rows)
+            yield Table(("mutant", "steps until caught", "caught by"), rows)
         if self.trials:
             example = min(self.trials, key=lambda trial: trial.fate is Fate.CAUGHT).name
             advice = "To see the mistake and the run of one mutant,"

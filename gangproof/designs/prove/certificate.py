@@ -44,13 +44,12 @@ class Verified(output.Answer, CheckedCertificate):
 
     def document(self, *, verbose: bool = False) -> Iterator[Block]:
         """Yield the verdict, and the properties that the certificate proves. ``verbose`` adds what was checked."""
-        yield Headline(_headline(self))
+        yield Lines([spec_line(self.certified.spec, self.about), Headline(_headline(self))])
         if self.answer is Answer.VERIFIED:
             yield from (Lines([sentences]) for sentences in _conclusions(self))
             yield _evidence_text(self) if verbose else ""
         elif self.answer is Answer.REFUSED:
             yield "If the spec has changed, write a new certificate with `gangproof prove --certificate`."
-        yield spec_line(self.certified.spec, self.about)
 
 
 def _headline(checked: CheckedCertificate) -> str:

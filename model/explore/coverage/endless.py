@@ -110,13 +110,13 @@ def is_shipped(machine: Machine) -> bool:
 
 def stuck_warning(stuck: Stuck) -> Diagnostic:
     """Return the warning for states in which every step changes nothing."""
-    states = "1 state" if stuck.states == 1 else f"{stuck.states:,} states"
+    steps = len(stuck.trace)
+    arrives = f"after {in_steps(steps)}, the system can reach" if steps else "the system can start in"
     return Diagnostic(
         ResultCode.HIDDEN_DEADLOCK,
-        f"after {in_steps(len(stuck.trace))}, the system can reach a state in which every possible step changes "
-        f"nothing ({states} in all). That may hide a deadlock, because deadlock_free counts such steps. Add a "
-        "require() so that an action happens only if it has work to do, "
-        "or say with @m.terminal that a run may end there",
+        f"{arrives} a state in which every possible step changes nothing. The system is stuck there, but "
+        "deadlock_free does not report that, because a step can still happen. To see the deadlock, add a require() so "
+        "that an action happens only when it has work to do. If a run may end in that state, say so with @m.terminal",
     )
 
 

@@ -15,7 +15,7 @@ def test_the_command_reports_a_refinement(capsys: pytest.CaptureFixture[str]) ->
     assert run(["slice", "volcano", "capacity=3", "--verbose"]) == 0
     text = capsys.readouterr().out
     flat = " ".join(text.split())
-    assert flat.startswith("HOLDS: volcano behaves like")
+    assert re.match(r"spec: volcano \(.*?\) HOLDS: the spec volcano behaves like", flat)
     assert "volcano_slice queues=2 jobs=2 size=3 minimum=2 capacity=3 drains=0." in flat
     states, seen, steps, stutters = documented_refinement("volcano", "capacity=3")
     assert f"all {steps} steps in the {states} states" in flat
@@ -24,7 +24,7 @@ def test_the_command_reports_a_refinement(capsys: pytest.CaptureFixture[str]) ->
     assert re.search(r"^tried +a job may be popped any number of times$", text, re.MULTILINE)
     assert run(["slice", "volcano", "edition=current", "bind_failures=1"]) == 1
     text = capsys.readouterr().out
-    assert text.startswith("VIOLATED: volcano can do something")
+    assert "\nVIOLATED: the spec volcano can do something" in text
     assert "\n    turn[queue2, job2]: true -> false\n" in text
 
 

@@ -81,11 +81,13 @@ def test_idle_steps_count_as_steps_and_are_reported() -> None:
     verdict = exploration.with_coverage()
     assert verdict["deadlock_free"].outcome is Outcome.HOLDS
     assert verdict["deadlock_free"].how == "all 9 states; in 1 of them every step changes nothing"
-    assert verdict.warnings[1] == "6 of the 18 steps of the action take change nothing"
+    assert verdict.warnings[1].startswith("the action take can happen and change nothing. ")
+    assert [(each.idle, each.fired) for each in exploration.unseen.idle] == [(6, 18)]
     assert verdict.warnings[0].startswith("after 4 steps, ")
-    assert "every possible step changes nothing (1 state in all)" in verdict.warnings[0]
+    assert "every possible step changes nothing" in verdict.warnings[0]
     stuck = exploration.unseen.stuck
     assert stuck is not None
+    assert stuck.states == 1
     assert Semantics(idle()).replay(stuck.trace) is None
     assert stuck.trace.last == {"held[job1]": 2, "held[job2]": 2, "phase[job1]": "WAITING", "phase[job2]": "WAITING"}
 

@@ -152,7 +152,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
     file.write_text(json.dumps(itf(machine, trace)))
     assert run(["replay", "gang", "--trace", str(file)]) == 0
     out = capsys.readouterr().out
-    assert out.startswith("VALID run of gang: the spec allows the trace's 6 steps.\n\nstep  action")
+    assert out.partition("\n")[2].startswith("VALID run of gang: the spec allows the trace's 6 steps.\n\nstep  action")
     assert run(["replay", "gang", "size=1", "--trace", str(file), "--json"]) == 1
     answer = json.loads(capsys.readouterr().out)
     jsonschema.validate(answer, json.loads((files("gangproof") / "schemas" / "replay.json").read_text()))
@@ -163,7 +163,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
     assert run(["replay", "gang", "--trace", str(file)]) == 1
     out = capsys.readouterr().out
     said = "INVALID run of gang: step 1: timeout(app1) is not enabled"
-    assert out.startswith(f"{said}\n\ntimeout(app1) cannot happen after step 0")
+    assert out.partition("\n")[2].startswith(f"{said}\n\ntimeout(app1) cannot happen after step 0")
     assert "state[app1] = NEW, not PENDING" in out
     assert run(["replay", "coscheduling", "--trace", str(file)]) == 2
     assert "no trace of coscheduling" in capsys.readouterr().err

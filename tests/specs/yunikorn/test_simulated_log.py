@@ -59,7 +59,7 @@ def test_a_lost_replacement_is_missed(tmp_path: Path, capsys: pytest.CaptureFixt
     words = [f"{k}={getattr(v, 'value', v)}" for k, v in SCOPE.items()]
     assert command(["conform", "yunikorn", *words, str(path)]) == 1
     out = capsys.readouterr().out
-    assert out.startswith("DIVERGES from yunikorn at line ")
+    assert out.splitlines()[1].startswith("DIVERGES from yunikorn at line ")
     headline = out.partition("\n\n")[0]
     assert "confirm_on_same_node" in headline or "finish_pod" in headline
 

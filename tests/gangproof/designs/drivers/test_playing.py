@@ -486,7 +486,7 @@ def test_code_whose_flaw_needs_one_more_gang_has_it_too(flaw):
 def test_the_saved_run_of_a_flaw_passes_only_for_its_property():
     play(Failing, gangproof.check(retrying, only="succeeds"), retrying, options={"failures": 10**6}, output="run.json")
     result = gangproof.fuzz_driver(retrying, Failing, replay="run.json", options={"failures": 20})
-    assert str(result).startswith("PASSED: Failing does not violate succeeds")
+    assert str(result).splitlines()[1].startswith("PASSED: Failing does not violate succeeds")
 
 
 def test_the_property_of_the_counterexample_cannot_be_ignored(flaw):
