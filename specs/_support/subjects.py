@@ -17,7 +17,14 @@ from specs.registry import SOURCE_DESIGNS
 
 _DOCUMENT: Final = "the design document"
 _OF_SCHEDULER: Final = "the scheduler's design document"
-_UNTESTED_LIMIT: Final = "This was not really tested, because {}. To test it, add --scopes."
+_UNTESTED_QUOTA: Final = (
+    "This was not really tested, because the nodes are too small to exceed the quota. To test it, add --scopes, which "
+    "also checks the configuration tight_quota."
+)
+_UNTESTED_MAXIMUM: Final = (
+    "This was not really tested, because there are too few instances to exceed the maximum. To test it, add --scopes, "
+    "which checks further configurations."
+)
 _MODELLED: Final = {
     ("yunikorn", "current"): "the code of YuniKorn near 1.9.0",
     ("ray", "current"): "the code of Ray 2.60",
@@ -102,11 +109,10 @@ def untested_limits(machine: Machine) -> dict[str, str]:
         capacity = given["capacity"]
         room = sum(capacity) if isinstance(capacity, list | tuple) else capacity * given["nodes"]
         if room <= given["quota"] and not given.get("leaf_quota"):
-            return {"quota_never_exceeded": _UNTESTED_LIMIT.format("the nodes are too small to exceed the quota")}
+            return {"quota_never_exceeded": _UNTESTED_QUOTA}
     is_ray = design == "ray" and "maximum" in scopes and type(given.get("max_workers")) is int
     if is_ray and not given.get("reconfigure") and 0 < given.get("instances", 0) <= given["max_workers"]:
-        sentence = _UNTESTED_LIMIT.format("there are too few instances to exceed the maximum")
-        return dict.fromkeys(("queued_within_maximum", "maximum_is_enforced"), sentence)
+        return dict.fromkeys(("queued_within_maximum", "maximum_is_enforced"), _UNTESTED_MAXIMUM)
     return {}
 
 

@@ -210,9 +210,12 @@ def remarks(result: ProofRecord, *, verbose: bool = False) -> Iterator[Block]:
 
 def _left_out_hint(result: ProofRecord, left_out: Sequence[str]) -> Hint:
     statement = f"The proof leaves out {_left_out_text(result, left_out)}"
-    supported = provable(result.family.machine) if result.family and not result.beyond else []
+    supported = provable(result.family.machine) if result.family else []
     main = {claim.name for claim in result.main}
-    if candidates := sorted((name for name in left_out if name in supported), key=lambda name: name not in main):
+    candidates = sorted((name for name in left_out if name in supported), key=lambda name: name not in main)
+    if result.family and not candidates:
+        statement += ", because a proof for any size does not support that kind of property"
+    if candidates and not result.beyond:
         name = candidates[0]
         advice = f"To try a proof of {name},"
         return Hint(statement, command=f"{advice} use --only {name}", python=f'{advice} pass only="{name}"')

@@ -182,7 +182,7 @@ def test_explaining_at_a_property_whose_budget_ran_out_is_unknown(capsys: pytest
     asked += ["--action", "submit(app1)", "--max-states", "10"]
     assert run(asked) == 3
     assert re.match(
-        r"UNKNOWN: .*no_starving_gangs.*state budget of 10 ran out", " ".join(capsys.readouterr().out.split())
+        r"spec: .*? UNKNOWN: .*no_starving_gangs.*state budget of 10 ran out", " ".join(capsys.readouterr().out.split())
     )
     assert run([*asked, "--json"]) == 3
     answer = json.loads(capsys.readouterr().out)
