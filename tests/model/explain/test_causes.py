@@ -341,8 +341,10 @@ def test_a_sum_of_one_term_and_a_difference_read_plainly():
 def test_an_expanded_helper_shows_its_argument_and_that_text_selects_the_guard(capsys):
     spec = f"{__file__}:queued"
     command(["diff", spec, spec, "--old", "least=2"])
+    in_python = "sum(size[k] for k in Job if runs[k] and (queue[k] == queue[j])) - size[j] >= 1"
+    assert f"+ require keeps: {in_python}" in flat(capsys.readouterr().out)
     guard = "sum(ite(runs[k] and (queue[k] == queue[j]), size[k], 0) for k in Job) - size[j] >= 1"
-    assert f"+ require keeps: {guard}" in flat(capsys.readouterr().out)
+    assert f"require keeps: {guard}" in flat(gangproof.show(queued))
     new = gangproof.vary(queued)
     new.drop_guard("evict", guard)
     assert "keeps" not in str(gangproof.run(new).why_not("evict", "job1"))
