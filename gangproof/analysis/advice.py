@@ -111,7 +111,7 @@ def end_of_wait(timers: Sequence[Timer], style: GangStyle) -> str:
             if style is GangStyle.SOFT:
                 return (
                     f"After its {own.kind} ({duration(own)}), the pods that fit run below its minimum, "
-                    f"as its style is Soft."
+                    f"because its gangSchedulingStyle is Soft."
                 )
             return f"The wait ends when it fails at its {own.kind} ({duration(own)})."
     return ""

@@ -17,7 +17,7 @@ from reference.cluster import Reason, ReasonCode
 from reference.cluster.amounts import show
 from reference.cluster.status import Lifetime
 from reference.dynamics import Gang, Model, State, variants
-from reference.errors import sample
+from reference.errors import series
 
 
 class Blockers:
@@ -136,10 +136,10 @@ class Blockers:
         try:
             enough = _fewest(gated, starts_without)
             if any(starts_without(gated - {each}) for each in sorted(enough)):
-                return f"Only after a controller lets gated gangs start, for example {sample(sorted(enough))}."
+                return f"Only after a controller lets gated gangs start, for example {series(sorted(enough))}."
         except Exhausted:
             return "Only after a controller lets gated gangs start."
-        return f"Only after a controller lets {sample(sorted(enough))} start."
+        return f"Only after a controller lets {series(sorted(enough))} start."
 
 
 def _fewest(names: frozenset[str], is_enough: Callable[[frozenset[str]], bool]) -> frozenset[str]:

@@ -48,7 +48,8 @@ def _starvation(analysis: Analysis, state: State, names: Sequence[str], budget: 
     elif analysis.model.timers(state):
         text, timeout = _with_timeouts(analysis, state, names, budget)
         already = all(map(state.pods_of, workloads)) and _is_in_snapshot(analysis, state, workloads, budget)
-    return replace(violation(analysis.cluster, text, reasons, state.steps, in_snapshot=already), timeout=timeout)
+    found = violation(analysis.cluster, text, reasons, state.steps, in_snapshot=already)
+    return replace(found, timeout=timeout, is_loop=bool(state.looping))
 
 
 def _with_timeouts(analysis: Analysis, state: State, names: Sequence[str], budget: Budget) -> tuple[str, Timer | None]:
@@ -114,7 +115,10 @@ def soft_timeout(analysis: Analysis, found: Found, gang: Gang) -> Violation:
     reason = Reason(
         f"{outcome} after its Soft timeout. Until then it {cause}", ReasonCode.PLACEHOLDER_TIMEOUT, **details
     ).with_gang_subject()
-    text = f"{gang.name} can time out and then run with fewer pods than its minimum, as its style is Soft"
+    text = (
+        f"{gang.name} can time out and then run with fewer pods than its minimum, "
+        "because its gangSchedulingStyle is Soft"
+    )
     return violation(analysis.cluster, text, {gang.name: reason}, found.state.steps)
 
 

@@ -9,7 +9,7 @@ from reference.cluster.loss_rules import PodLoss
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Event, Gang, Model, State
 from reference.dynamics.recreated import recreated_name
-from reference.errors import sample
+from reference.errors import series
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,7 +91,7 @@ def loss_caveats(
         if eviction.preemptor and eviction.victim in owners:
             preemptors.setdefault(owners[eviction.victim], set()).add(eviction.preemptor)
     for name in sorted(preemptors.keys() & set(lost)):
-        text = f"{name} loses pods to {sample(sorted(preemptors[name]), 3)}, and nothing creates them again"
+        text = f"{name} loses pods to {series(sorted(preemptors[name]), 3)}, and nothing creates them again"
         if not is_likeliest:
             text = f"in some orders of events, {text}"
         yield Caveat.of(CaveatCode.LOST_WORK, text, name, effects=Effect.NONE)

@@ -17,6 +17,19 @@ from reference.framework.registry import is_external
 DESIGN_POLICY: Final = "yunikorn"
 DESIGN: Final = "design of 2020/21"
 """What that policy follows. It models no release."""
+_SCHEDULERS: Final = {
+    "yunikorn-current": "YuniKorn",
+    DESIGN_POLICY: f"YuniKorn's {DESIGN}",
+    "volcano": "Volcano",
+    "kueue": "Kueue",
+    "kubernetes": "kube-scheduler",
+    "ray": "Ray",
+}
+
+
+def policy_title(policy: str) -> str:
+    """Return what a sentence calls a policy: the scheduler that it models, or else its own name."""
+    return _SCHEDULERS.get(policy, policy)
 
 
 def as_modelled_by(release: Release | None, policies: Collection[str]) -> Release | None:

@@ -252,7 +252,7 @@ def _outlooks(review: Review, named: Collection[str]) -> Iterator[str]:
     starving = (each.result for each in review.checks if each.result.question is Question.NEVER_STARTS)
     may_starve = {name for each in starving if each.verdict is Verdict.VIOLATED for name in each.gangs}
     if lucky := [e.gang for e in pending if e.outlook is Outlook.WAIT and e.gang in may_starve]:
-        yield f"Whether {series(lucky, 3)} will start depends on the order in which the gangs are submitted."
+        yield f"However, whether {series(lucky, 3)} will start depends on the order in which the gangs are submitted."
     yield from samples_in_words(review.samples)
     yield from _reported(review, pending)
 

@@ -6,7 +6,7 @@ from typing import Final
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.samples import PoolSamples
 from gangproof.output.rows import Row, number
-from gangproof.runtime.english import capitalised, counted, plural
+from gangproof.runtime.english import counted, plural
 from reference.cluster import Reason, ReasonCode
 from reference.errors import series
 
@@ -74,29 +74,6 @@ def samples_in_words(samples: Sequence[PoolSamples]) -> Iterator[str]:
         yield f"In {counted(each.runs, 'random run')}{where}, {waiting}.{evicted}"
     if samples and not eventful:
         yield f"In {counted(min(each.runs for each in samples), 'random run')}, the uncertain gangs always started."
-
-
-def about(gang: str, reason: str) -> str:
-    """State a gang and its reason in whole sentences."""
-    typed = Reason.of(reason)
-    return _sentences(f"{gang} " if typed.has_gang_subject else f"{gang}: ", typed)
-
-
-def cause_sentence(reason: str) -> str:
-    """State the reason of a gang that has just been named."""
-    typed = Reason.of(reason)
-    return _sentences("It " if typed.has_gang_subject else "Cause: ", typed)
-
-
-def _sentences(opening: str, reason: Reason) -> str:
-    """Make a sentence of each clause. One that begins with a name or a setting keeps its spelling."""
-    first, *others = reason.clauses
-    sentences = [opening + first]
-    for clause in others:
-        word = clause.split(" ", 1)[0].removesuffix(":")
-        is_plain_word = word.isalpha() and word.islower() and word not in reason.details.values()
-        sentences.append(capitalised(clause) if is_plain_word else clause)
-    return " ".join(f"{sentence.removesuffix('.')}." for sentence in sentences)
 
 
 def is_same_quota(one: Reason, other: Reason) -> bool:

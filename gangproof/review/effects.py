@@ -17,7 +17,8 @@ from gangproof.output.document import (
     Table,
 )
 from gangproof.placements.wording.placement import caveat_list
-from gangproof.review.causes import about, cause_key, cause_sentence
+from gangproof.placements.wording.reasons import as_example, cause_sentence
+from gangproof.review.causes import cause_key
 from gangproof.review.change import Change
 from gangproof.runtime.english import counted
 from reference.cluster import Caveat, Reason
@@ -106,9 +107,7 @@ def _effect(alike: Sequence[Change]) -> str:
     text = f"{'!' if first.regression else '-'} {name}: {before} -> {after}"
     if not first.why:
         return text
-    return (
-        f"{text}. For example, {about(first.name, first.why)}" if alike[1:] else f"{text}. {cause_sentence(first.why)}"
-    )
+    return f"{text}. {as_example(first.name, first.why) if alike[1:] else cause_sentence(first.why)}"
 
 
 def _why_undecided(review: Review) -> str:

@@ -5,19 +5,22 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook
+from gangproof.analysis.eviction_loops import EvictionLoop
 from gangproof.analysis.support import ON_PURPOSE
 from gangproof.analysis.verification import Question, Verdict, Violation
 from gangproof.output.document import Medium
+from gangproof.placements.wording.reasons import as_example, cause_sentence
 from gangproof.review.build import Review
-from gangproof.review.causes import about, by_outlook, cause_key, cause_sentence, is_same_quota, outlook_in_words
+from gangproof.review.causes import by_outlook, cause_key, is_same_quota, outlook_in_words
 from gangproof.review.deadlock import Deadlock, deadlock_of
+from gangproof.review.draws.flaws import Flaw
 from gangproof.review.fixes.report import without_fix
 from gangproof.review.fixes.results import Fix, Fixes
 from gangproof.review.loops import loop_ending, loop_title
 from gangproof.runtime.english import capitalised, plural
 from reference.cluster import Cluster, Reason, ReasonCode
 from reference.cluster.reasons import CaveatCode
-from reference.dynamics.events import Step, listed
+from reference.dynamics.events import Event, Step, listed
 from reference.errors import series
 
 _SERIOUS_FIRST: Final = (Question.DEADLOCK, Question.NEVER_STARTS, Question.BELOW_MINIMUM, Question.QUOTA)
@@ -95,12 +98,21 @@ def is_drawn(problem: ReportedProblem, review: Review) -> bool:
 def _loops(review: Review, earlier: Sequence[ReportedProblem]) -> Iterator[ReportedProblem]:
     """Yield a problem for each eviction loop. If an ``earlier`` one is that loop, only add what ends it."""
     for loop in review.loops:
+        ending = [] if _has_setting_search(loop, review) else [loop_ending(loop)]
         if known := next((each for each in earlier if _is_evicted_in(each, loop.gangs)), None):
             known.why += [f"{loop_title(loop)}."] if loop.condition else []
-            known.why.append(loop_ending(loop))
+            known.why += ending
         else:
             why = "The evicted pods return and are evicted again, at least until other work ends."
-            yield ReportedProblem(loop_title(loop), [why, loop_ending(loop)], loop.gangs, is_loop=True)
+            yield ReportedProblem(loop_title(loop), [why, *ending], loop.gangs, is_loop=True)
+
+
+def _has_setting_search(loop: EvictionLoop, review: Review) -> bool:
+    """Return whether the paragraph about the setting for a random workload says what ends this loop."""
+    breaking = review.draws.breaking if review.draws else None
+    if breaking is None or not any(gang.name in loop.gangs for gang in breaking.gangs):
+        return False
+    return bool(loop.ends_with) or breaking.flaw == Flaw.LOOP.code
 
 
 def _is_evicted_in(problem: ReportedProblem, gangs: Collection[str]) -> bool:
@@ -135,9 +147,13 @@ def open_questions(review: Review, found: Sequence[ReportedProblem]) -> list[Rep
 
 def _deadlock(violation: Violation, cluster: Cluster) -> ReportedProblem:
     picture = deadlock_of(violation, cluster)
-    example = "For example" if violation.in_snapshot else "In one order of events"
-    why = picture.sentences() if picture and picture.limit else _cause(violation.reasons, opening=example)
     gangs = tuple(violation.reasons)
+    if picture and picture.limit:
+        why = picture.sentences()
+    else:
+        why = _cause(violation.reasons, is_certain=violation.in_snapshot)
+        if why and picture and (others := [each for each in picture.members if each.gang != gangs[0]]):
+            why[0] += f" Meanwhile, {series([f'{each.gang} holds {each.holds}' for each in others], 2)}."
     return ReportedProblem(
         violation.summary, why, gangs, [Question.DEADLOCK], picture, violation.reasons, violation.steps
     )
@@ -220,9 +236,18 @@ def _of_cause(
     else:
         title, reason = _summary(reasons, violations) or title, next(iter(reasons.values()))
         why = [] if len(reasons) == 1 and title.endswith(reason) else _cause(reasons, earlier)  # Ray's title has it
+        loops = (each for each in violations if each.is_loop and each.reasons.keys() == reasons.keys())
+        if (loop := next(loops, None)) and reason.code is ReasonCode.PREEMPTED:  # that reason repeats the title
+            why = _evictions(loop)
     if own[0] and own[0].outlook in BLOCKED:
         why.append(f"Will waiting help? {own[0].advice}")
     return ReportedProblem(title, why, tuple(reasons), [question], reasons=reasons)
+
+
+def _evictions(loop: Violation) -> list[str]:
+    """Say who evicts whom, if the steps show that."""
+    evictions = dict.fromkeys(step.text for step in loop.steps if step.event is Event.EVICT and step.nodes)
+    return [f"In one order of events, {series(evictions, 3)}."] if evictions else []
 
 
 def _of_queues(question: Question, violations: Sequence[Violation]) -> Iterator[ReportedProblem]:
@@ -235,7 +260,7 @@ def _of_queues(question: Question, violations: Sequence[Violation]) -> Iterator[
 
 
 def _cause(
-    reasons: Mapping[str, Reason], earlier: Sequence[ReportedProblem] = (), opening: str = "For example"
+    reasons: Mapping[str, Reason], earlier: Sequence[ReportedProblem] = (), *, is_certain: bool = True
 ) -> list[str]:
     """Give the reason of the first gang, or refer to a deadlock that has described the same quota."""
     if not reasons:
@@ -244,7 +269,7 @@ def _cause(
     for number, each in enumerate(earlier, 1):
         if each.deadlock and each.deadlock.limit and is_same_quota(reason, next(iter(each.reasons.values()))):
             return [f"{'They lack' if others else 'It lacks'} the same quota as the gangs of problem {number}."]
-    return [f"{opening}, {about(gang, reason)}" if others else cause_sentence(reason)]
+    return [as_example(gang, reason, is_certain=is_certain) if others else cause_sentence(reason)]
 
 
 def _blocked(diagnoses: Sequence[Diagnosis]) -> Iterator[ReportedProblem]:

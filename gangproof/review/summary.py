@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification import Verdict
+from gangproof.inputs.about import policy_title
 from gangproof.output.text import percent
 from gangproof.placements.launches.answer import shortfall_text
 from gangproof.placements.launches.answer import summary as launch_summary
@@ -16,6 +17,7 @@ from gangproof.review.problems import open_questions
 from gangproof.runtime.english import capitalised, counted
 from model.results.verdict import Outcome
 from reference.cluster import EvictionRule
+from reference.dynamics.events import listed
 from reference.errors import series
 from reference.manifests import System
 from solver_placement import Status
@@ -139,11 +141,25 @@ def problem_count(review: Review, problems: int) -> str:
         found.append(f"found {counted(sum(len(each.gangs) for each in waiting), 'gang')} that may not start")
     elif not problems and (faults := sum(finding.rule is Rule.OBJECT for finding in review.subject.findings)):
         found.append(f"found {counted(faults, 'lint finding')}")  # the checks take such objects as the scheduler does
-    found = found or ["found no problem"]
+    loss = "" if found else _avoidable_wait(review.placed)
+    found = found or ["found no problem in its checks" if loss else "found no problem"]
     unknown = sum(check.word == Outcome.UNKNOWN.value for check in review.checks) + len(review.not_checked)
     if unknown := unknown + review.may_miss_loops:
         found.append(f"has no answer for {counted(unknown, 'check')}")
-    return f"The review {', and '.join(found)}"
+    return f"The review {', and '.join(found)}{f', but {loss}' if loss else ''}"
+
+
+def _avoidable_wait(placed: Placed) -> str:
+    """Name the gangs that wait although they could start. That violates no check, but is what the reader must know."""
+    if (result := placed.result) is None:
+        return ""
+    stranded = result.stranding.gangs if result.stranding else ()
+    passed_over = (*result.losses.packing.gangs, *result.losses.passed_over) if result.losses else ()
+    causes = (stranded, "because running pods fragment the nodes"), (passed_over, "although that could be avoided")
+    for names, why in causes:
+        if gangs := [gang for gang in dict.fromkeys(names) if gang not in result.doubts]:
+            return f"{listed(gangs, 'waits', 'wait')} {why}"
+    return ""
 
 
 def headline(review: Review, problems: int) -> str:
@@ -168,10 +184,10 @@ def placement_summary(review: Review) -> str:
 def _admission_summary(review: Review) -> str:
     placed, best = review.placed, review.placed.shown_solution
     if placed.refusals:
-        return "A placement failed validation, so the scheduler is not compared with the optimum."
+        return "A placement failed validation, so the scheduler is not compared with the best placement."
     if not placed.cluster.applications:
         return "The scheduler has nothing to place."
-    who = "The scheduler" if review.is_own else placed.policy
+    who = "The scheduler" if review.is_own else policy_title(placed.policy)
     if placed.ray is not None:
         return launch_summary(placed.ray, who)
     text = f"{who} admits {len(placed.greedy.admitted):,} of {counted(len(placed.cluster.applications), 'gang')}"
@@ -190,10 +206,10 @@ def _admission_summary(review: Review) -> str:
         return f"{text}, {verdict}, {placed.proviso}."
     if not placed.falls_short:
         return text + (". No better placement was found, but one may exist." if placed.gap else f", {verdict}.")
-    better = f"{'The best' if placed.proven else 'A better'} placement admits {len(best.placement.admitted):,}"
+    better = f"{'the best' if placed.proven else 'a better'} placement admits {len(best.placement.admitted):,}"
     if len(best.placement.admitted) <= len(placed.greedy.admitted):
         better += _advantage(placed)
-    return f"{text}. {better}, but it ignores queue order and fair shares."
+    return f"{text}. If queue order and fair shares are set aside, {better}."
 
 
 def _admitted_without_room(review: Review) -> str:
@@ -211,8 +227,4 @@ def _advantage(placed: Placed) -> str:
     if not placed.gap:
         return " on fewer nodes"
     phase = _open_phase(placed) or "weight"
-    return (
-        f" and does better for the gangs of {phase}"
-        if phase.startswith("priority ")
-        else f" and does better in {phase}"
-    )
+    return f", with more work of {phase}" if phase.startswith("priority ") else f" and does better in {phase}"

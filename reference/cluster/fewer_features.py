@@ -150,8 +150,10 @@ def _note(feature: Feature, who: str) -> str:
         effect = ", which affects no other result" if who == SOLVER else ""  # a policy may gain by it
         return f"{who} ignores the {feature.value} when it places gangs{effect}"
     if feature is Feature.RESERVED:
-        example = "Volcano caps each of them, but not their sum" if "volcano" in who else "such as by a lendingLimit"
-        return f"{who} may let other queues use what a queue has reserved ({example})"
+        effect = "may let other queues use what a queue has reserved"
+        if who == "volcano":
+            return f"Volcano {effect}, because it limits each of the other queues, but not their total"
+        return f"{who} {effect}" + ("" if "volcano" in who else " (such as by a lendingLimit)")
     return f"{who} does not support {feature.value}: {_CONSEQUENCES[feature]}"
 
 

@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 
 from gangproof.runtime.english import plural
 from reference.cluster import EvictionRule, Placement, Reason, ReasonCode
+from reference.cluster.reasons import clauses
 from reference.dynamics.controllers import Controllers
 from reference.dynamics.cycle import Cycle
 from reference.dynamics.events import Event, Step, binding, listed
@@ -130,9 +131,10 @@ def _below_minimum(before: State, after: State, names: Iterable[str], cycle: Cyc
             size = "runs with a role below its minimum"
         if lost := next((victims[pod.name] for pod in old.pods if pod.name in victims), None):
             if old.has_minimum or not old.runs_pods:
-                text = f"{size} after {lost.preemptor} evicts the others ({lost.rule.value})"
+                purpose = " to reclaim resources" if lost.rule is EvictionRule.RECLAIM else ""
+                text = f"{size}, because {lost.preemptor} preempts some of its pods{purpose}"
                 reason = Reason(text, ReasonCode.PREEMPTED, preemptor=lost.preemptor, rule=lost.rule.value)
                 yield name, reason.with_gang_subject()
         else:
             cause = Reason.of(cycle.placement.pending.get(name, "its other pods do not exist yet"))
-            yield name, Reason(f"{size}; {cause}", cause.code, **cause.details).with_gang_subject()
+            yield name, Reason(clauses(size, cause), cause.code, **cause.details).with_gang_subject()

@@ -125,5 +125,5 @@ def _other_causes(model: Model, state: State) -> Iterator[tuple[str, Reason]]:
         if name not in state.causes or (old and "transient" in old.details):
             yield name, reason
     for name in state.looping:
-        text = f"eviction loop: {listed(sorted(state.looping))} would lose pods and get them back without end"
+        text = f"in an eviction loop, {listed(sorted(state.looping))} would lose pods and get them back without end"
         yield name, Reason(text, ReasonCode.PREEMPTED)

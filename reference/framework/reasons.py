@@ -17,4 +17,4 @@ def node_count(count: int, why_not: str) -> str:
 
 def pod_of(group: str) -> str:
     """Name a pod by its task group. Those of a single pod and of a table's row say nothing."""
-    return "pod" if group in ("pod", "members") else f"pod of {group}"
+    return "pod" if group in ("pod", "members") else f"pod of {group!r}"

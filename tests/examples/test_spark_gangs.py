@@ -61,8 +61,8 @@ def test_greedy_starves_the_two_wide_gangs(cluster: Cluster) -> None:
     result = schedule(cluster)
     assert result.placement.admitted == ("hourly-report",)
     assert {gang: reason.split(";")[0] for gang, reason in result.placement.pending.items()} == {
-        "nightly-etl": "placeholder timeout: 5 of 6 reserved",
-        "churn-features": "placeholder timeout: 6 of 8 reserved",
+        "nightly-etl": "the placeholder timeout passes with 5 of 6 pods reserved",
+        "churn-features": "the placeholder timeout passes with 6 of 8 pods reserved",
     }
     assert validate(cluster, result.placement) == []
 

@@ -139,6 +139,8 @@ class Release:
         modelled = f"commit {self.modelled}" if re.match(r"[0-9a-f]{8}\b", self.modelled) else self.modelled
         if self.running is None:
             return f"The input shows no version of {self.system}, so it is modelled as {modelled}."
+        if self.running == self.modelled:
+            return f"The cluster runs {self.system} {self.running}, which is the version that gangproof models."
         return f"The cluster runs {self.system} {self.running}, modelled as {modelled}."
 
 

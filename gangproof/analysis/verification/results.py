@@ -74,6 +74,8 @@ class Violation:
     """In a deadlock, what each gang holds."""
     timeout: Timer | None = None
     """For a deadlock or a wait that does not last for ever, the first of the timeouts that end it."""
+    is_loop: bool = False
+    """Whether the steps end in an eviction loop."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -82,7 +82,7 @@ def common_question(rows: Sequence[Row], objectives: Sequence[str] = (), *, is_s
         rows=staying,
         caveats=caveats,
         doubts=doubts,
-        dropped_rules=dropped_for_all(lacking, list(labels), own_options, not_enforced),
+        dropped_rules=dropped_for_all(lacking, own_options, not_enforced),
         left_out=left_out([(row, missing[row.label]) for row in rows if row.label not in labels]),
     )
 

@@ -4,6 +4,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from gangproof.inputs.about import policy_title
 from gangproof.placements.compare.contenders import Row
 from reference.cluster.features import RULES, Feature
 from reference.cluster.fewer_features import SOLVER
@@ -62,7 +63,6 @@ def _as_option(features: Collection[Feature]) -> str:
 
 def dropped_for_all(
     lacking: Mapping[Feature, Sequence[str]],
-    policies: Sequence[str],
     options: Mapping[str, object] | None,
     not_enforced: Collection[Feature],
 ) -> tuple[DroppedRule, ...]:
@@ -70,14 +70,13 @@ def dropped_for_all(
 
     No policy has to keep those that are ``not_enforced`` by the cluster's own scheduler.
     """
-    results = "Every row and the optimum" if len(policies) > 1 else "Both the policy and the optimum"
     found = []
     for feature, names in lacking.items():
-        text = f"{results} {'simplify' if feature in _SIMPLIFIED else 'ignore'} {feature.value}"
+        text = f"This comparison {'simplifies' if feature in _SIMPLIFIED else 'ignores'} {feature.value}"
         if SOLVER in names:
             text += ". To use them, run `gangproof place`."  # it lacks only node types
         elif feature in not_enforced:
-            text += f", which {series(names)} does not enforce in this cluster."
+            text += f", which {series(map(policy_title, names))} does not enforce in this cluster."
         else:
             text += f", which {series(names, 3)} {'do' if len(names) > 1 else 'does'} not support. "
             text += _remedy(names, lacking, options)

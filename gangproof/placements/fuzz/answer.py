@@ -154,13 +154,14 @@ def _fault_text(policy: str, failure: Trial) -> str:
 def _gap_sentence(gap: Gap) -> str:
     """Return how often and how far the policy is below the optimum."""
     if not gap.compared:
-        return "No cluster was compared with the optimum."
+        return "No cluster was compared with the best possible placement."
     sample = counted(gap.compared, "cluster")
     if not gap.suboptimal:
-        return f"The policy starts as much as the optimum in all {sample} that were compared."
+        return f"The policy starts as much as the best possible placement in all {sample} that were compared."
     return (
         f"In {gap.suboptimal:,} of {sample}, more would start if the order of the gangs could change too. "
-        f"The policy falls short by {percent(gap.mean)} on average, and by {percent(gap.worst)} at worst."
+        f"The policy starts {percent(gap.mean)} less than the best possible placement on average, and "
+        f"{percent(gap.worst)} less at worst."
     )
 
 
@@ -186,7 +187,8 @@ def _packing_witness_sentence(witness: PackingWitness) -> str:
 
     def pods(placement: Placement) -> str:
         cells = (cell for cell in placement.assignments if cell.application not in loss.gangs)
-        return ", ".join(f"{c.application}{f' x {c.count}' * (c.count > 1)} on {c.node}" for c in cells) or "nothing"
+        parts = [f"{c.application}{f' x {c.count}' * (c.count > 1)} on {c.node}" for c in cells]
+        return series(parts, len(parts)) or "nothing"
 
     return (
         f"In the {'minimal ' * witness.minimal}cluster below, the choice of nodes loses "
@@ -209,7 +211,7 @@ def _notes(result: FuzzRecord) -> Iterator[str]:
             yield f"{inputs} the policy evicted pods that were not in the way. That is not a violation."
         else:
             yield f"{inputs} the policy had a violation that it declares as accepted: {check.value}."
-    names = [each.name.lower() for each in result.untested if each is not Feature.FLAVORS]
+    names = [f"{each.name.lower()} ({each.value})" for each in result.untested if each is not Feature.FLAVORS]
     if result.resources_only:
         yield (
             "The test covers only resources. It leaves out quotas and other limits of queues, selectors, "

@@ -20,7 +20,7 @@ from gangproof.placements.wording.placement import (
     validation_line,
 )
 from gangproof.runtime.english import counted
-from reference.errors import series
+from reference.errors import one_line, series
 from solver_placement.answer import Phase, Status
 from solver_placement.objectives.amount import AMOUNT, without_resource
 from solver_placement.objectives.names import DEFAULT
@@ -29,27 +29,42 @@ from solver_placement.objectives.names import DEFAULT
 def place_document(result: PlaceRecord) -> Iterator[Block]:
     """Yield the status and the bounds, or for Ray the new nodes, and then the placement."""
     if result.launches is None:
-        yield Lines([Headline(_headline(result)), *_objectives(result), _next_step(result)])
+        yield Lines([Headline(_headline(result)), _as_read(result), *_objectives(result), _next_step(result)])
     else:
         yield from best_launches_summary(result, result.launches)
     yield node_figure(result.cluster, {"the solver": result.placement}, result.snapshot)
     yield from placement_tables(result.cluster, result.placement)
     yield from incomplete_gangs(result.snapshot, result.placement)
-    yield Lines(doubt_notes(result.doubts, result.caveats))
-    yield caveat_list(result.caveats)
+    said = _first_doubt(result)
+    yield Lines(doubt_notes({gang: why for gang, why in result.doubts.items() if why != said}, result.caveats))
+    yield caveat_list([caveat for caveat in result.caveats if caveat.text != said])
     phases = [(phase.name, phase.value, phase.bound) for phase in result.phases]
     yield Details("The objectives and their bounds", lambda: [Table(("objective", "value", "bound"), phases)])
     yield validation_line(result.has_unapplied_manifests)
     yield release_line(result.release)
 
 
+def _first_doubt(result: PlaceRecord) -> str:
+    """Return the cause that the headline gives for UNKNOWN, if it gives one."""
+    return next(iter(result.doubts.values()), "") if result.is_valid and result.launches is None else ""
+
+
+def _as_read(result: PlaceRecord) -> str:
+    if not _first_doubt(result):
+        return ""
+    return (
+        "The rest of this answer holds only for the input as gangproof has read it. "
+        f"The solver's placement starts {started_text(result.placement)}."
+    )
+
+
 def _headline(result: PlaceRecord) -> str:
     started = started_text(result.placement)
     if not result.is_valid:
         return f"INVALID: the solver's placement starts {started}, but it breaks a rule."
-    if result.doubts:
+    if cause := _first_doubt(result):
         gangs = series(result.doubts, 3)
-        return f"UNKNOWN: the input says too little to place {gangs}. With what it says, the solver starts {started}."
+        return one_line(f"UNKNOWN: gangproof cannot tell whether {gangs} can start. Cause: {cause.removesuffix('.')}.")
     if not (result.placement.admitted or result.placement.pending or result.placement.moves):
         return f"{result.status.value}: there is nothing to place, because no gang is waiting."
     found = "" if result.status is Status.OPTIMAL else " found"

@@ -1,8 +1,9 @@
 """The answer of ``schedule``, and its JSON."""
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
+from gangproof.inputs.about import policy_title
 from gangproof.output.document import Block, Headline, Hint, Lines, Table
 from gangproof.output.json_views import DIAGNOSTICS, At, View
 from gangproof.placements.json import PLACEMENT, SNAPSHOT, SnapshotSummary, owned_pending, summarise
@@ -20,10 +21,10 @@ from gangproof.placements.wording.placement import (
     validation_line,
 )
 from gangproof.runtime.english import counted
-from reference.cluster import total
+from reference.cluster import Reason, ReasonCode, total
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics.scheduler import TimerKind
-from reference.errors import sample
+from reference.errors import series
 
 
 def schedule_document(result: ScheduleRecord, *, edition: object = None) -> Iterator[Block]:
@@ -49,7 +50,7 @@ def schedule_document(result: ScheduleRecord, *, edition: object = None) -> Iter
 def _headline(result: ScheduleRecord, edition: object) -> Iterator[Block]:
     """Yield how many gangs are admitted, and which of them may not start now."""
     cluster, placement = result.snapshot, result.placement
-    policy = result.policy if edition is None else f"{result.policy} (version {edition})"
+    policy = policy_title(result.policy) + ("" if edition is None else f" (version {edition})")
     opening = UNKNOWN_OPENING if result.is_unknown else ""
     if result.refusals:
         yield Headline(f"INVALID: {policy} starts {started_text(placement)}, but its placement breaks a rule.")
@@ -59,19 +60,33 @@ def _headline(result: ScheduleRecord, edition: object) -> Iterator[Block]:
         yield Headline(f"{opening}{policy} has nothing to start, because no gang is waiting.")
     if not cluster.nodes:
         yield "The cluster has no nodes."
+    if pair := _blocking_each_other(placement.pending):
+        yield f"{series(pair)} block each other, because each holds a part of the quota that the other needs."
     if result.doubts:
         gangs = list(result.doubts)
         cause = result.doubts[gangs[0]]
         ending = (
-            ". The notes at the end say why" if any(caveat.text == cause for caveat in result.caveats) else f": {cause}"
+            ". The notes at the end say why"
+            if any(caveat.text == cause for caveat in result.caveats)
+            else f". Cause: {cause.removesuffix('.')}"
         )
-        yield f"It is unknown whether {sample(gangs, 3)} can start now{ending}."
+        yield f"It is unknown whether {series(gangs, 3)} can start now{ending}."
     failing = {each.gang for each in result.caveats if each.code is CaveatCode.DEADLINE}
     for gang, earlier in result.after_timeouts.items():
         kinds = " or ".join(
             sorted({TimerKind.DEADLINE if each in failing else TimerKind.PLACEHOLDER for each in earlier})
         )
-        yield f"{gang} starts only after the {kinds} of {sample(list(earlier))}."
+        yield f"{gang} starts only after the {kinds} of {series(earlier)}."
+
+
+def _blocking_each_other(pending: Mapping[str, str]) -> tuple[str, ...]:
+    """Return the first two pending gangs of which each waits for quota that the other holds."""
+    holders = {}
+    for gang, text in pending.items():
+        reason = Reason.of(text)
+        if reason.details.get("cause", reason.code.value) == ReasonCode.QUOTA_HELD.value:
+            holders[gang] = str(reason.details.get("holder", ""))
+    return next(((gang, other) for gang, other in holders.items() if other != gang == holders.get(other)), ())
 
 
 def _fair_shares(result: ScheduleRecord) -> Iterator[Table]:

@@ -14,6 +14,7 @@ from gangproof.runtime.diagnostic import Diagnostic, DiagnosticJson, diagnostics
 from gangproof.runtime.english import counted
 from reference.cluster import Caveat
 from reference.cluster.reasons import CaveatCode
+from reference.errors import series
 from reference.schedulers.ray.dynamics import request_name
 from reference.schedulers.ray.node import NodeStatus, Source
 from reference.schedulers.ray.reply import ReplyJson, SchedulingReply, reply_json
@@ -21,7 +22,8 @@ from reference.schedulers.ray.request import Counted, ResourceRequest
 
 _CHOICE: Final = (
     "Among the node types that fit, Ray prefers those that match the requested labels, have no needless GPUs, and "
-    "have the requested kinds of resource. It then takes the type whose least used resource would be fullest."
+    "have the requested kinds of resource. Among those, it takes the type that the demand fills best, judged by the "
+    "resource that stays emptiest."
 )
 _NAMES: Final = {
     NodeStatus.TO_LAUNCH: "new",
@@ -90,14 +92,17 @@ class Autoscaled(Answer):
         launched = sum(reply.to_launch.values())
         opening = UNKNOWN_OPENING if self.is_unknown else ""
         decision = f"launches {counted(launched, 'node')} and terminates {len(reply.to_terminate):,}"
-        yield Headline(f"{opening}Ray's autoscaler {decision}.")
-        yield Table(("node", "type", "demand that it serves"), _node_rows(reply), may_be_cut=True)
+        infeasible = list(_infeasible(reply))
+        unserved = series(dict.fromkeys(name for name, _ in infeasible), 3)
+        shortfall = f" It cannot provide nodes for {unserved}." if infeasible else ""
+        yield Headline(f"{opening}Ray's autoscaler {decision}.{shortfall}")
+        yield Table(("nodes", "type", "demand that each serves"), _node_rows(reply), may_be_cut=True)
         if any(node.status is NodeStatus.TO_LAUNCH and any(node.scheduled) for node in reply.nodes):
             yield _CHOICE
         gone = [(n.instance or "not launched", n.node_type, n.cause.value) for n in reply.to_terminate if n.cause]
         yield Table(("terminated", "type", "because"), gone, may_be_cut=True)
-        if infeasible := list(_infeasible(reply)):
-            yield Table(("cannot be served", "demand"), infeasible, may_be_cut=True)
+        if infeasible:
+            yield Table(("what gets no nodes", "demand"), infeasible, may_be_cut=True)
             yield Hint(command="To see why, run gangproof explain-pending", python="To see why, call explain_pending")
         yield caveat_list(self.caveats)
         yield validation_line(self.has_unapplied_manifests)
@@ -111,16 +116,16 @@ def _node_rows(reply: SchedulingReply) -> list[tuple[str, ...]]:
         for node in reply.nodes
         if any(node.scheduled) or node.status is NodeStatus.TO_LAUNCH
     )
-    return [(f"{count} {name}" if name == "new" else name, *rest) for (name, *rest), count in rows.items()]
+    return [(counted(count, "new node") if name == "new" else name, *rest) for (name, *rest), count in rows.items()]
 
 
 def _infeasible(reply: SchedulingReply) -> Iterator[tuple[str, str]]:
     for requests in reply.infeasible_requests:
-        yield "request", _listed([requests], reply)
+        yield "some tasks or actors", _listed([requests], reply)
     for gang in reply.infeasible_gangs:
-        yield f"gang {gang.details}", _listed(((request, 1) for request in gang.requests), reply)
+        yield f"gang {gang.name} ({gang.strategy.value})", _listed(((request, 1) for request in gang.requests), reply)
     if not reply.constraint_is_met:
-        yield "constraint", "the resources of request_resources()"
+        yield "request_resources()", "the resources of that call"
 
 
 def _listed(scheduled: Iterable[Counted], reply: SchedulingReply) -> str:

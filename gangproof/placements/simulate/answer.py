@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from fractions import Fraction
 
-from gangproof.inputs.about import DESIGN_POLICY
+from gangproof.inputs.about import DESIGN_POLICY, policy_title
 from gangproof.output.document import Block, Details, Figure, Headline, Hint, Lines, Table
 from gangproof.output.text import percent
 from gangproof.placements.simulate.record import SimulationRecord
@@ -56,7 +56,7 @@ def _outcome(result: SimulationRecord) -> Iterator[Block]:
     cluster, run = result.cluster, result.run
     m = run.metrics
     nodes = counted(len(cluster.nodes), "node")
-    policy = " ".join([run.policy, *map("=".join, result.options.items())])
+    policy = " ".join([policy_title(run.policy), *map("=".join, result.options.items())])
     head = (
         f"Under {policy}, {m.admitted:,} of {counted(m.submitted, 'job')} started and {m.finished:,} finished, on "
         f"{nodes}."
@@ -81,7 +81,7 @@ def _outcome(result: SimulationRecord) -> Iterator[Block]:
         yield from _killed(result)
     if result.has_drawn_ties:
         yield Hint(
-            f"{run.policy} breaks ties between nodes at random, and this is only one run",
+            f"{policy_title(run.policy)} breaks ties between nodes at random, and this is only one run",
             command="--seeds 10 gives the mean of ten",
             python="compare_over_time(..., seeds=10) gives the mean of ten",
         )
@@ -152,25 +152,25 @@ def _times_table(m: Metrics) -> Block:
     head = ["time per job", "mean", "median", "p90", "p99", "max"]
     queued = None if m.queued == m.wait else m.queued
     rows = [
-        (
-            name,
-            span(times.mean),
-            span(times.median),
-            *map(span, (times.percentiles[90], times.percentiles[99], times.largest)),
-        )
+        (name, *_in_one_unit(times))
         for name, times in (("wait to start", m.wait), ("total queued", queued), ("arrival to finish", m.completion))
         if times is not None
     ]
     return Table(head, rows) if rows else ""
 
 
+def _in_one_unit(times: Times) -> list[str]:
+    figures = (times.mean, times.median, times.percentiles[90], times.percentiles[99], times.largest)
+    return [span(figure, like=times.mean) for figure in figures]
+
+
 def _mean(times: Times | None) -> str:
     return "none admitted" if times is None else span(times.mean)
 
 
-def span(ms: int | Fraction) -> str:
-    """Format a duration: ``1.5 h``, ``90.0 s``, ``0 s``."""
-    unit, size = unit_for(ms)
+def span(ms: int | Fraction, *, like: int | Fraction = 0) -> str:
+    """Format a duration: ``1.5 h``, ``90.0 s``, ``0``. With ``like``, use the unit that suits that duration."""
+    unit, size = unit_for(like or ms)
     return f"{float(Fraction(ms, size)):,.{int(size > 1)}f} {unit}" if ms else "0"
 
 

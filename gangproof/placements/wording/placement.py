@@ -8,8 +8,9 @@ from gangproof.output.document import Block, Hint, Labelled, Lines, Table
 from gangproof.output.json_views import Key
 from gangproof.output.text import MAX_ROWS, NO_BREAK, WIDTH
 from gangproof.placements.wording.amounts import show_resources
+from gangproof.placements.wording.reasons import in_cell
 from gangproof.runtime.english import counted
-from reference.cluster import PODS, Caveat, Cluster, Placement, RunningPod
+from reference.cluster import PODS, Caveat, Cluster, Eviction, EvictionRule, Placement, RunningPod
 from reference.cluster.progress import PartlyPlaced, below_minimum, partly_placed
 from reference.cluster.reasons import Effect
 from reference.errors import one_line, sample
@@ -25,13 +26,22 @@ def placement_tables(cluster: Cluster, placement: Placement) -> Iterator[Block]:
     if rows := [(node.name, ", ".join(by_node[node.name])) for node in cluster.nodes if node.name in by_node]:
         yield Table(("node", "new pods"), rows, may_be_cut=True)
 
-    evictions = [(eviction.victim, eviction.rule, eviction.preemptor) for eviction in placement.evictions]
-    yield Table(("evicted pod", "cause", "for gang"), evictions, may_be_cut=True)
+    evictions = [(eviction.victim, _why_evicted(eviction)) for eviction in placement.evictions]
+    yield Table(("pod that will be evicted", "why"), evictions, may_be_cut=True)
     if placement.released:
         yield f"Workloads that lose their quota: {sample(list(placement.released), MAX_ROWS)}"
     flavors = dict.fromkeys((f"{f.application}/{f.pod_set}", f.flavor) for f in placement.flavors)
     yield Table(("pod set", "flavor"), list(flavors), may_be_cut=True)
     yield Table(("pending gang", "why"), _pending_rows(placement.pending), may_be_cut=True)
+
+
+def _why_evicted(eviction: Eviction) -> str:
+    if eviction.rule is EvictionRule.PLACEHOLDER_TIMEOUT:
+        return "its gang reaches the placeholder timeout"
+    if eviction.rule is EvictionRule.DRAIN:
+        return "its workload is stopped, or its queue is drained"
+    gang = eviction.preemptor or "another gang"
+    return f"{gang} reclaims its resources" if eviction.rule is EvictionRule.RECLAIM else f"{gang} preempts it"
 
 
 def started_text(placement: Placement) -> str:
@@ -45,7 +55,7 @@ def _pending_rows(pending: Mapping[str, str]) -> list[tuple[str, str]]:
     """Group the gangs by reason, and print a long reason once."""
     gangs: dict[str, list[str]] = {}
     for gang, reason in pending.items():
-        gangs.setdefault(str(reason), []).append(gang)
+        gangs.setdefault(in_cell(reason), []).append(gang)
     return [
         (gang, "the same reason" if number and len(reason) > WIDTH else reason)
         for reason, names in gangs.items()
@@ -61,7 +71,7 @@ def incomplete_gangs(cluster: Cluster, placement: Placement) -> Iterator[Block]:
             (p.status.name, f"{p.bound} of {p.status.minimum}", _holding(p, bound[p.status.name], cluster.system))
             for p in partial
         ]
-        yield Table(("partly placed gang", "pods bound", "state in the input"), rows, may_be_cut=True)
+        yield Table(("partly placed gang", "pods bound now", "state now"), rows, may_be_cut=True)
     short = [(gang.gang, f"{gang.pods} of {gang.minimum}", gang.evicted) for gang in below_minimum(cluster, placement)]
     yield Table(("gang left below its minimum", "pods running", "pods evicted"), short, may_be_cut=True)
 
@@ -73,7 +83,7 @@ def _holding(gang: PartlyPlaced, pods: Sequence[RunningPod], system: str) -> str
     if gang.placeholders and gang.bound + gang.lacks.amount(PODS) > gang.status.minimum:
         notes.append(counted(gang.placeholders, "placeholder"))
     held = show_resources(gang.holds, system) + (f" ({', '.join(notes)})" if notes else "")
-    return f"holds {held}; lacks {lacking(gang, system)}"
+    return f"holds {held}, and lacks {lacking(gang, system)}"
 
 
 def lacking(gang: PartlyPlaced, system: str = "") -> str:

@@ -133,7 +133,9 @@ def setting_sentence(setting: TriedSetting) -> Block:
     effects = [result]
     if setting.waits:
         effects.append(f"{_played_work(setting.waits)} that started without the setting still starts.")
-        effects.append(f"Price: {', and '.join([_change_of_wait(setting.waits), *setting.prices])}.")
+        effects.append(f"{_change_of_wait(setting.waits)}.")
+    if setting.prices:
+        effects.append(f"Price: {', and '.join(setting.prices)}.")
     effects += [f"Caution: {caution}" for caution in setting.cautions]
     is_probable = setting.is_sure and not setting.undecided
     label = "This setting probably removes the flaw" if is_probable else "This setting may remove the flaw"
@@ -147,7 +149,7 @@ def _played_work(waits: Waits) -> str:
 
 
 def _change_of_wait(waits: Waits) -> str:
-    condition = f"if each job runs for {_duration(waits.job_seconds)}"
+    condition = f"If each job runs for {_duration(waits.job_seconds)}"
     if waits.after == waits.before:
         return f"{condition}, the mean wait stays at {_duration(waits.before)}"
     verb = "rises" if waits.after > waits.before else "falls"
@@ -183,8 +185,11 @@ def _refusal_blocks(draws: Draws) -> Iterator[Block]:
     if not draws.refused_requests:
         return
     resources = " or ".join(sorted({name for names in draws.refused_requests.values() for name in names}))
-    text = f"there is no quota for a pod that requests {resources}. The random workloads leave that request out."
-    yield Labelled(one_line(f"No ordinary pod starts in {series(draws.refused_requests, _LISTED)}"), text)
+    yield one_line(
+        f"{'There is also a separate flaw. ' if draws.breaking else ''}"
+        f"No ordinary pod starts in {series(draws.refused_requests, _LISTED)}, because there is no quota for a pod "
+        f"that requests {resources}. The pods that gangproof tried leave that request out."
+    )
     if setting := draws.admitting_setting:
         yield setting_sentence(setting)
         yield from setting.instructions.blocks()

@@ -117,7 +117,7 @@ class _Test:
             result = Result(question, Verdict.VIOLATED, f"by another workload: {gangs}")
             return replace(own, result=result, is_drawn=True)
         if smallest:
-            return _instead_of_holding(own, f"the test stopped after {counted(len(tally.tried), 'workload')}")
+            return _instead_of_holding(own, "not fully tested, as another flaw came first")
         tried = counted(len(tally.tried), "random workload")
         summary = f"no violation in {tried}" if tally.tried else _NOT_TESTED
         if tally.unknown[question]:
@@ -164,7 +164,8 @@ class _Test:
             return f"it has no answer for {len(tally.undecided):,} of {counted(len(tally.tried), 'random workload')}"
         places = series(dict.fromkeys(pool.allowance.title for pool in tally.untested), 3)
         if self._count < self._drawer.basic_count:
-            return f"{places} got no test. That takes --draws {self._drawer.basic_count}"
+            needed = f"To test them all, use --draws {self._drawer.basic_count}"
+            return f"it had too few random workloads to try every kind of pod in {places}. {needed}"
         return f"it could not make two competing gangs for one kind of pod in {places}"
 
     def _kind(self, workloads: list[Workload]) -> Iterator[str]:

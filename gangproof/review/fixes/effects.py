@@ -19,10 +19,10 @@ from gangproof.analysis.policies import admission_conditions
 from gangproof.analysis.support import exceeds_limit
 from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.review.fixes.forecast import Forecast, Prospect
-from gangproof.review.fixes.results import Fix, PendingPods
+from gangproof.review.fixes.results import Fix, Harm, PendingPods
 from gangproof.review.fixes.trial import Trial
 from reference.cluster import Effect, ReasonCode, RunningPod
-from reference.errors import sample
+from reference.errors import series
 from reference.manifests.core.release_table import is_beyond_compared
 from reference.manifests.core.releases import version_of
 from reference.manifests.yunikorn.labels import is_placeholder
@@ -42,7 +42,7 @@ class _BetterOff(NamedTuple):
 
 
 class _WorseOff(NamedTuple):
-    losing: set[str]
+    losing: dict[str, Harm]
     at_risk: set[str]
     """They can be left behind work that may never end."""
     undecided: set[str]
@@ -66,7 +66,7 @@ class Effects:
             verdicts = [(question, old, new) for question, old, new in verdicts if (question, new) != claim]
         hopeless = self._made_hopeless()
         if hopeless:
-            trial.harm = f"{sample(hopeless)} could never start"
+            trial.harm = f"{series(hopeless)} could never start"
             return None
 
         # A start in the scheduler's own order is no promise if a counterexample has the gang wait forever.
@@ -99,6 +99,7 @@ class Effects:
             assumptions=tuple(self._assumptions()),
             edits_workloads=any(change.edits_workloads for change in changes),
             provided=self._policy_conditions(),
+            harms=tuple((name, worse.losing[name]) for name in sorted(worse.losing)),
         )
 
     def _changed_verdicts(self) -> list[VerdictChange]:
@@ -185,22 +186,30 @@ class Effects:
 
         victims, possible_victims = after.victims_in_any_order()
         unsure = {name for name in old if new[name] is old[name] is Prospect.UNSURE}
-        losing = {name for name in old if new[name] > old[name] and not self._keeps_risk(name)}
+        worse = (name for name in old if new[name] > old[name] and not self._keeps_risk(name))
+        losing = {name: self._harm(name, new[name]) for name in worse}
         if victims:
             victims_anyway, _ = before.victims_in_any_order()
-            losing |= by_old_name(victims) - victims_anyway
-        losing |= self._stopped()
+            losing |= dict.fromkeys(by_old_name(victims) - victims_anyway, Harm.EVICTED)
+        losing |= dict.fromkeys(self._stopped(), Harm.STOPPED)
         for name, has_known_rival in self._overtaken():
             if has_known_rival:
-                losing.add(name)
+                losing.setdefault(name, Harm.OVERTAKEN)
             else:
                 unsure.add(name)
         blocked = {name for name, prospect in old.items() if prospect is Prospect.BLOCKED}
-        losing |= by_old_name(name for question in broken for name in after.result(question).gangs) - blocked
+        for name in by_old_name(name for question in broken for name in after.result(question).gangs) - blocked:
+            losing.setdefault(name, Harm.IN_VIOLATION)
 
-        at_risk = by_old_name(after.result(Question.NEVER_STARTS).doubtful) - losing
+        at_risk = by_old_name(after.result(Question.NEVER_STARTS).doubtful) - set(losing)
         at_risk.difference_update(before.result(Question.NEVER_STARTS).doubtful)
-        return _WorseOff(losing, at_risk, undecided=(unsure | by_old_name(possible_victims)) - losing - at_risk)
+        return _WorseOff(losing, at_risk, undecided=(unsure | by_old_name(possible_victims)) - set(losing) - at_risk)
+
+    def _harm(self, name: str, prospect: Prospect) -> Harm:
+        """Describe the new ``prospect`` of a gang, which is worse than its old one."""
+        if _may_time_out(self._after, self._trial.names[name]):
+            return Harm.TIMES_OUT
+        return {Prospect.WAITS: Harm.WAITS, Prospect.UNSURE: Harm.UNSURE}.get(prospect, Harm.BLOCKED)
 
     def _keeps_risk(self, name: str) -> bool:
         """A gang that may time out both before and after is no worse off, whichever of the two has a proof."""
@@ -252,14 +261,14 @@ def with_lasting(fix: Fix, trial: Trial, question: Question, seconds: float) -> 
         return replace(fix, lasting=Result.unknown(question, doubt_from(trial.policies[0])))
     deleted = sorted({name for change in trial.plan.changes for name in change.deletes})
     if deleted:
-        text = f"the fix deletes {sample(deleted)}, and another such gang may bring the problem back"
+        text = f"the fix deletes {series(deleted)}, and another such gang may bring the problem back"
         return replace(fix, lasting=may_not_last(question, text))
     if fix.edits_workloads:
         lasts = replace(lasts, summary=f"if new gangs get the same change: {lasts.summary}")
     if not trial.part:
         return replace(fix, lasting=lasts)
     gangs = tuple(after.cluster.gangs())
-    text = f"it holds for gangs like {sample(list(gangs), 3)} ({lasts.summary}), but other gangs were not examined"
+    text = f"it holds for gangs like {series(list(gangs), 3)} ({lasts.summary}), but other gangs were not examined"
     return replace(fix, lasting=may_not_last(question, text), lasts_for=gangs)
 
 

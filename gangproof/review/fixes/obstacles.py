@@ -18,7 +18,7 @@ from gangproof.review.fixes.trial import Trial
 from gangproof.systems.remedies.scope import Scope, is_small
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.progress import partly_placed
-from reference.errors import sample
+from reference.errors import series
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,11 +94,11 @@ class Obstacles:
         not_retried = trial.not_retried(self._before)
         if not_retried and (goal.gang in not_retried or Question.NEVER_STARTS in goal.questions):
             scope = Scope(after.source, None, {trial.names[name]: why for name, why in not_retried.items()})
-            yield Obstacle(f"{sample(sorted(not_retried))} may not be tried again", scope)
+            yield Obstacle(f"{series(sorted(not_retried))} may not be tried again", scope)
         deadlocked = [trial.names[name] for name in goal.deadlocked if name in trial.names]
         if deadlocked and all(after.prospect(name) is Prospect.BLOCKED for name in deadlocked):
             causes = {name: after.diagnoses[name].cause for name in deadlocked}
-            yield Obstacle(f"{sample(deadlocked)} would still not start", Scope(after.source, None, causes))
+            yield Obstacle(f"{series(deadlocked)} would still not start", Scope(after.source, None, causes))
         to_start = {trial.names[name] for name in goal.to_start if name in trial.names}
         if to_start:
             yield from self._in_some_order(after, to_start)
@@ -123,7 +123,7 @@ class Obstacles:
             if victims and Question.BELOW_MINIMUM in goal.questions:  # these can be evicted without the fix too
                 victims -= set(before.result(Question.BELOW_MINIMUM).gangs)
             if victims:
-                yield Obstacle(f"{sample(sorted(victims))} would be evicted between its steps")
+                yield Obstacle(f"{series(sorted(victims))} would be evicted between its steps")
             if not is_complete:
                 yield Obstacle("pods may be evicted between its steps", orders=len(states) + 1)
         if goal.gang and goal.prospect is Prospect.RUNS:
@@ -131,7 +131,7 @@ class Obstacles:
             if rivals is None:
                 yield Obstacle("another gang may take the room first", orders=after.orders_before_any_end)
             elif rivals:
-                yield Obstacle(f"{sample(sorted(rivals))} could take the room between its steps")
+                yield Obstacle(f"{series(sorted(rivals))} could take the room between its steps")
 
 
 def pods_left(goal: Goal, trial: Trial) -> tuple[int, Obstacle | None]:

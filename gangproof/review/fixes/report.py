@@ -7,11 +7,11 @@ from pathlib import Path
 from typing import Final
 
 from gangproof.analysis.conditions import provided_that
-from gangproof.analysis.verification import Verdict
+from gangproof.analysis.verification import Question, Verdict
 from gangproof.output.document import Medium
 from gangproof.output.text import paragraph, to_text
 from gangproof.placements.compare.answer.moves import plan_details, plan_text
-from gangproof.review.fixes.results import Fix, Fixes, Problem
+from gangproof.review.fixes.results import Fix, Fixes, Harm, Problem
 from gangproof.review.instructions import Instructions
 from gangproof.runtime.english import capitalised, counted
 from gangproof.runtime.files import write_text
@@ -34,14 +34,14 @@ def describe(fix: Fix, *, verbose: bool = True) -> str:
 
 
 def fix_sentences(fix: Fix, *, verbose: bool = True) -> list[str]:
-    """Return the change after any harm that it does, and then its effects and its price. Cautions need ``verbose``."""
+    """Return the change, any harm that it does, and then its effects and its price. Cautions need ``verbose``."""
     parts = list(_in_short(fix.changes))
     changes = ", and ".join(parts) if len(parts) <= 2 else "; ".join(parts)
     cautions = [f"Caution: {each}" for each in fix.cautions]
     if cautions and not verbose:
         cautions = ["This fix comes with a caution. Add --verbose to read it before you apply the fix."]
-    opening = " ".join([*_harms(fix), f"{capitalised(changes)}."])
-    return [one_line(text) for text in (opening, *_effects(fix), *_durability(fix), *_costs(fix), *cautions)]
+    effects = (*_harms(fix), *_effects(fix), *_durability(fix), *_costs(fix), *cautions)
+    return [one_line(text) for text in (f"{capitalised(changes)}.", *effects)]
 
 
 def _durability(fix: Fix) -> Iterator[str]:
@@ -61,14 +61,18 @@ def _durability(fix: Fix) -> Iterator[str]:
 
 def _harms(fix: Fix) -> Iterator[str]:
     if fix.loses:
-        yield f"The following change leaves {counted(len(fix.loses), 'gang')} worse off: {series(fix.loses, 3)}."
+        by_harm: dict[Harm, list[str]] = {}
+        for gang, harm in fix.harms:
+            by_harm.setdefault(harm, []).append(gang)
+        how = ", and ".join(f"{series(gangs, 3)} {harm.value}" for harm, gangs in by_harm.items())
+        yield f"This leaves {counted(len(fix.loses), 'gang')} worse off: {how or series(fix.loses, 3)}."
     if fix.deleted_pods:
-        yield f"The following change deletes {counted(fix.deleted_pods, 'running pod')}."
+        yield f"The change deletes {counted(fix.deleted_pods, 'running pod')}."
     for question, _, after in fix.verdicts:
         if question in fix.worsens:
-            yield f"With the following change, the check '{question.title}' becomes {after.name}."
+            yield f"With the change, the check '{question.title}' becomes {after.name}."
     if fix.at_risk:
-        yield f"With the following change, {series(fix.at_risk, 3)} may have to wait for work that may never end."
+        yield f"With the change, {series(fix.at_risk, 3)} may have to wait for work that may never end."
 
 
 def _costs(fix: Fix) -> Iterator[str]:
@@ -94,7 +98,12 @@ def _effects(fix: Fix) -> Iterator[str]:
     checks, gangs = list(_better_verdicts(fix)), list(_helped_gangs(fix))
     summary = checks or gangs[:1] or ["the change resolves the problem"]
     is_harmless = not (fix.loses or fix.worsens or fix.at_risk or fix.undecided or fix.orders_tried)
-    yield f"{basis}: {', and '.join(summary)}.{' No gang is worse off.' if is_harmless else ''}"
+    sentences = [f"{basis}: {', and '.join(summary)}."]
+    if fix.may_time_out and any(
+        each is Question.NEVER_STARTS and new is Verdict.HOLDS for each, _, new in fix.verdicts
+    ):
+        sentences.append("The checks assume that running work ends before a waiting gang times out.")
+    yield " ".join([*sentences, *["No gang is worse off."] * is_harmless])
     if others := gangs if checks else gangs[1:]:
         yield " ".join(f"{sentence}." for sentence in others)
 
@@ -106,8 +115,8 @@ def _helped_gangs(fix: Fix) -> Iterator[str]:
         yield f"{series(fix.unblocks)} can start after other work ends"
     if fix.orders_tried and fix.likely_starts:
         yield f"{series(fix.likely_starts)} can start in the orders that were tried"
-    if fix.may_time_out:
-        yield f"{series(fix.may_time_out)} may still time out before other work ends"
+    if still := [name for name in fix.may_time_out if (name, Harm.TIMES_OUT) not in fix.harms]:
+        yield f"{series(still)} may still time out before other work ends"
     if unknown := [name for name in fix.undecided if not (fix.orders_tried and name in fix.likely_starts)]:
         yield f"gangproof cannot tell how the change affects {series(unknown, 3)}"
 

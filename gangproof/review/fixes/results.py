@@ -1,5 +1,6 @@
 """The results of a search for fixes."""
 
+import enum
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -17,6 +18,19 @@ class PendingPods:
     gang: str
     pending: int
     waiting: int
+
+
+class Harm(enum.Enum):
+    """How a change leaves a gang worse off. The value continues a sentence about one gang or several."""
+
+    STOPPED = "would be stopped by the change itself"
+    EVICTED = "can then be evicted"
+    OVERTAKEN = "can then be overtaken by another gang"
+    WAITS = "must then wait for other work to end"
+    UNSURE = "may then not start"
+    TIMES_OUT = "can then time out if other work does not end in time"
+    BLOCKED = "would then be blocked, or wait for a timeout"
+    IN_VIOLATION = "can then be hit by the violation of a check"
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,6 +84,8 @@ class Fix:
     """Whether it changes workloads. ``lasting`` is then about gangs that have the same change."""
     provided: tuple[Condition, ...] = ()
     """The conditions on admission policies under which it has these effects."""
+    harms: tuple[tuple[str, Harm], ...] = ()
+    """How each gang of ``loses`` is worse off."""
 
     @property
     def worsens(self) -> tuple[Question, ...]:

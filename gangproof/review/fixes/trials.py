@@ -34,7 +34,7 @@ from gangproof.systems.remedies.node_pools import is_visible_to_autoscaler
 from gangproof.systems.remedies.scope import is_small, size_of
 from gangproof.systems.remedies.setting import SettingChange
 from reference.cluster import Cluster
-from reference.errors import InputError, sample
+from reference.errors import InputError, series
 
 type Refusal = str
 """Why some changes are no fix, whatever the goal. The user sees this text."""
@@ -168,7 +168,7 @@ class Trials:
 def _lost_gangs(missing: set[str], changes: Sequence[SettingChange]) -> Refusal:
     """Name the gangs that are ``missing`` afterwards, although no change deletes them."""
     may_be_merged = any(change.resubmits for change in changes)  # single pods may have come back as one gang
-    return f"{sample(sorted(missing))} would be lost" if missing and not may_be_merged else ""
+    return f"{series(sorted(missing))} would be lost" if missing and not may_be_merged else ""
 
 
 def _gang_turned_away(before: Cluster, after: Cluster, new_names: Mapping[str, str]) -> Refusal:

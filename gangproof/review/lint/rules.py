@@ -26,6 +26,7 @@ from reference.cluster import (
 )
 from reference.cluster.amounts import resource_name, show
 from reference.cluster.status import roots
+from reference.errors import series
 from reference.manifests import LoadResult, Place, PlaceOf, System
 from reference.schedulers.domains import room_by_domain, together
 
@@ -277,8 +278,8 @@ class _Linter:
         why = f"Queue {parent.name} has {self._amount(r, left[r])} left. Gang {needs}. "
         why += "Each fits alone, but they can deadlock if each reserves only some of its pods"
         if len(at_risk := {name for each in conflicts for name in each.at_risk}) > 2:
-            why += f" ({len(at_risk)} gangs are at risk)"
-        why += ". To search for a fix, run gangproof review with --fixes DIR"
+            why += f". In all, {len(at_risk)} gangs are at risk: {series(sorted(at_risk))}"
+        why += ". To search for a fix, run gangproof review with --fixes DIR."
         places = (self._place(PlaceOf.QUEUE, parent.name), *(self._place(PlaceOf.GANG, g.name) for g in pair))
         yield Finding(Rule.STARVE, places, why)
 

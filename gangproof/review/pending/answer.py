@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.holders import in_words
 from gangproof.analysis.support import CONTRADICTION
+from gangproof.inputs.about import policy_title
 from gangproof.inputs.loading import RAY
 from gangproof.output.answer import first_that_fits
 from gangproof.output.document import (
@@ -24,7 +25,8 @@ from gangproof.output.document import (
 )
 from gangproof.output.document import Status as Tag
 from gangproof.placements.wording.placement import caveat_list, validation_line
-from gangproof.review.causes import about, by_outlook, cause_key, cause_sentence, outlook_in_words, samples_in_words
+from gangproof.placements.wording.reasons import about, cause_sentence
+from gangproof.review.causes import by_outlook, cause_key, outlook_in_words, samples_in_words
 from gangproof.review.loops import loop_paragraphs, loops_clause
 from gangproof.review.messages import evidence, release_sentence
 from gangproof.review.pending.record import PendingRecord
@@ -99,11 +101,15 @@ def _tables(report: PendingRecord) -> Iterator[Block]:
     yield caveat_list(report.caveats)
 
 
+def _scheduler(report: PendingRecord) -> str:
+    return policy_title(report.policy) if report.policy else "the scheduler"
+
+
 def _headline(report: PendingRecord) -> str:
     """Return how many gangs wait, and the eviction loops."""
     waiting = counted(len(report.pending) + len(report.starting), "waiting gang")
     verb = "will certainly start" if report.doubts else "can start"
-    text = f"{len(report.starting):,} of {waiting} {verb} now under the scheduler {report.policy}"
+    text = f"{len(report.starting):,} of {waiting} {verb} now under {_scheduler(report)}"
     return f"{text} ({loops_clause(report.loops)})." if report.loops else f"{text}."
 
 
@@ -153,13 +159,9 @@ def _one(report: PendingRecord, found: Explanation, verbose: bool) -> Iterator[B
 
 def _fits(report: PendingRecord, found: Explanation) -> Iterator[Block]:
     if found.placement is not None:
-        how = (
-            f"starts now under the scheduler {report.policy}"
-            if report.policy
-            else "can be placed beside the running pods"
-        )
+        how = f"starts now under {_scheduler(report)}" if report.policy else "can be placed beside the running pods"
         victims = [each.victim for each in found.placement.evictions]
-        yield Headline(f"FITS: {found.gang} {how}" + (f" after evicting {sample(victims)}." if victims else "."))
+        yield Headline(f"FITS: {found.gang} {how}" + (f" after evicting {series(victims)}." if victims else "."))
         if report.message:
             yield Labelled("The cluster last reported", report.message)
         rows = [(each.node, f"{each.task_group} x{each.count}") for each in found.placement.assignments]
@@ -170,7 +172,7 @@ def _blocked(report: PendingRecord, found: Explanation, verbose: bool) -> Iterat
     if not report.pending:
         yield Headline(f"BLOCKED: {found.gang} does not fit beside the running pods.")
     for each in report.pending:
-        yield Headline(f"BLOCKED: {each.gang}{_progress(each)} {_state(each)} the scheduler {report.policy}.")
+        yield Headline(f"BLOCKED: {each.gang}{_progress(each)} {_state(each)} {_scheduler(report)}.")
         held = (
             [f"What it lacks is held by {_holders(each)}."]
             if each.holders and "holder" not in each.reason.details

@@ -9,7 +9,8 @@ from gangproof.analysis.verification import Question
 from gangproof.output.document import Block, Headline, Hint, Lines, Medium, Only
 from gangproof.placements.compare.answer.moves import plan_details, plan_text
 from gangproof.placements.wording.placement import caveat_list, validation_line
-from gangproof.review.causes import cause_sentence, is_same_quota
+from gangproof.placements.wording.reasons import cause_sentence
+from gangproof.review.causes import is_same_quota
 from gangproof.review.effects import doubt_list, effect_list, paragraphs
 from gangproof.review.loops import loop_paragraphs, loops_clause
 from gangproof.review.messages import evidence, release_sentence
@@ -22,7 +23,6 @@ from reference.errors import one_line, series
 _SHOWN: Final = 5
 _LISTED: Final = 10
 _NEXT_STEP: Final = "To search for a fix, run gangproof review --fixes DIR on the same manifests."
-_NO_EFFECT: Final = "gangproof found no other effect on a gang or a check."
 _SOURCES: Final = {"file": "the file", "finished_jobs": "finished jobs in the snapshot", "deadline": "deadlines"}
 
 
@@ -33,9 +33,16 @@ def what_if_document(result: WhatIfRecord, *, verbose: bool = False) -> Iterator
         yield Headline(one_line(first_line))
     yield loop_paragraphs(result.loops)
     yield from _answers(result, verbose)
-    yield paragraphs(_harms(result, verbose))
-    if changed:
-        yield effect_list(changed, verbose=verbose) if changed.effects else _NO_EFFECT
+    harms = list(_harms(result, verbose))
+    yield paragraphs(harms)
+    if changed and changed.effects:
+        yield effect_list(changed, verbose=verbose)
+    elif changed:
+        yield (
+            f"gangproof found no {'other ' if harms or result.loops else ''}effect of the change. The same gangs start "
+            "now, and the checks of `gangproof review` have the same verdicts."
+        )
+    yield paragraphs(_old_losses(result, verbose))
     if result.has_manifests and _needs_help(result):
         yield Only(Medium.TERMINAL, [Lines([_NEXT_STEP])])
     yield doubt_list(changed, caveats, verbose=verbose) if changed else caveat_list(result.caveats, caveats)
@@ -74,11 +81,12 @@ def _answers(result: WhatIfRecord, verbose: bool) -> Iterator[Block]:
 
 
 def _harms(result: WhatIfRecord, verbose: bool) -> Iterator[str]:
+    lost, may_be_lost = ([n for n in own if n not in result.lost_anyway] for own in (result.lost, result.may_be_lost))
     harms = (
         (result.refusing_budgets, "The drain may not finish: PodDisruptionBudget {} refuse{s} an eviction."),
         (result.delaying_budgets, "PodDisruptionBudget {} make{s} the drain wait until replacements are ready."),
-        (result.lost, "{} lose{s} pods that nothing creates again."),
-        (result.may_be_lost, "In some orders of events, {} lose{s} pods that nothing creates again."),
+        (lost, "{} lose{s} pods that nothing creates again."),
+        (may_be_lost, "In some orders of events, {} lose{s} pods to an eviction, and nothing creates them again."),
         (result.delays, "{} no longer start{s} now."),
         (result.requeued, "{} lose{s} pods, which are created again."),
         (
@@ -92,6 +100,14 @@ def _harms(result: WhatIfRecord, verbose: bool) -> Iterator[str]:
     for names, text in harms:
         if names:
             yield text.format(series(names, len(names) if verbose else _SHOWN), s="" if names[1:] else "s")
+
+
+def _old_losses(result: WhatIfRecord, verbose: bool) -> Iterator[str]:
+    if names := result.lost_anyway:
+        yield (
+            "One risk exists with or without the change. To make room for other work, the scheduler can evict pods of "
+            f"{series(names, len(names) if verbose else _SHOWN)}, and nothing creates those pods again."
+        )
 
 
 def _needs_help(result: WhatIfRecord) -> bool:

@@ -204,6 +204,7 @@ def _consequences(
         delays = delayed_gangs(found, forecast.analysis)
         lost += tuple(each for each in lost_victims(forecast.analysis, answers) if each not in lost)
     lost, may_be_lost = _lost_in_any_order(forecast, lost) if is_changed else (lost, ())
+    lost_anyway = _lost_anyway(found, lost, may_be_lost, seconds) if is_changed else ()
     hit = {*found.requeued, *(victim.name for each in answers for victim in each.evicts)}.difference(lost)
     met = dict.fromkeys((*found.cluster.caveats, *(forecast.analysis.model.caveats if hit and names else ())))
     doubts = [each for each in met if each.code is CaveatCode.EVICTION_OUTCOME and each.gang in hit]
@@ -226,6 +227,7 @@ def _consequences(
         snapshot=found.cluster,
         changes_cluster=is_changed,
         may_be_lost=may_be_lost,
+        lost_anyway=lost_anyway,
         refusing_budgets=budgets.refusing,
         delaying_budgets=budgets.delaying,
     )
@@ -255,6 +257,16 @@ def _lost_in_any_order(after: Forecast, known: tuple[str, ...]) -> tuple[tuple[s
     found = [lost_in(after.analysis.model, each).difference(known) for each in states]
     sure = set.intersection(*found) if is_complete else set()
     return (*known, *sorted(sure)), tuple(sorted(set.union(*found) - sure))
+
+
+def _lost_anyway(found: Changed, lost: Sequence[str], may_be_lost: Sequence[str], seconds: float) -> tuple[str, ...]:
+    """Return those of the losses that the scheduler also causes without the changes."""
+    drained = {*found.lost, *found.may_be_lost, *found.requeued}
+    if drained.issuperset((*lost, *may_be_lost)):
+        return ()
+    with time_share(1 / 2):
+        sure, possible = _lost_in_any_order(Forecast(found.before, seconds), ())
+    return tuple(sorted(({*lost} & {*sure} | {*may_be_lost} & {*sure, *possible}) - drained))
 
 
 def _texts(given: Sequence[StrPath] | StrPath) -> list[str]:

@@ -19,7 +19,7 @@ from gangproof.review.whatif.record import GangAnswer, Moves, Victim, may_start_
 from gangproof.review.whatif.timing import Timing
 from reference.cluster import Caveat, Cluster, GangState, Placement, Reason, ReasonCode
 from reference.dynamics import Model
-from reference.errors import sample
+from reference.errors import series
 
 
 def answers_now(
@@ -56,7 +56,7 @@ def _raced(after: Forecast, gang: str) -> Diagnosis | None:
     """Return the doubt about a gang that is proved to start, and does so at once in the likeliest order."""
     if (rivals := after.rivals(gang)) == set():
         return None
-    text = f"{sample(sorted(rivals))} can get the room first" if rivals else "not every order could be tried"
+    text = f"{series(sorted(rivals))} can get the room first" if rivals else "not every order could be tried"
     advice = "It starts at the latest when the other work has finished."
     return Diagnosis(gang, Reason(text, ReasonCode.UNSUPPORTED), Outlook.WAIT, advice, is_race=True)
 

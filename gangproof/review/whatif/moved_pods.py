@@ -13,7 +13,7 @@ from gangproof.review.whatif.missed_losses import TIMED_OUT, outcomes
 from reference.cluster import Caveat, Cluster, Effect, RunningPod
 from reference.cluster.edits import with_foreign, without_foreign
 from reference.cluster.resources import dominant_share
-from reference.errors import sample
+from reference.errors import series
 
 REPLACEMENT_ORDER: Final = "replacement order"
 
@@ -30,7 +30,7 @@ def with_order_caveats(found: Changed, gangs: Sequence[str], seconds: float) -> 
     if len(copies) == len(moved):  # each pod has one possible node, and has got it
         return found
     answers = [outcomes(each, gangs, seconds / 3)[0] for each in (cluster, emptiest, with_foreign(emptiest, copies))]
-    text = f"the free room depends on the order in which {sample(sorted(pod.name for pod in pods))} are replaced"
+    text = f"the free room depends on the order in which {series(sorted(pod.name for pod in pods))} are replaced"
     caveats = list(cluster.caveats)
     for name in gangs:
         own = {each.get(name) for each in answers}

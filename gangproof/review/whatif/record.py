@@ -97,6 +97,8 @@ class WhatIfRecord(AboutCluster):
     """Whether anything is supposed besides submitting manifests."""
     may_be_lost: tuple[str, ...] = field(default=(), kw_only=True)
     """The work that an eviction ends for good in some orders of events."""
+    lost_anyway: tuple[str, ...] = field(default=(), kw_only=True)
+    """The work in ``lost`` and ``may_be_lost`` that evictions end without the changes too, at least as surely."""
     refusing_budgets: tuple[str, ...] = field(default=(), kw_only=True)
     """The PodDisruptionBudgets that allow no eviction of a drained pod, so that the drain may not finish."""
     delaying_budgets: tuple[str, ...] = field(default=(), kw_only=True)

@@ -10,7 +10,7 @@ from gangproof.systems.ray.demand import CONSTRAINT, RayAnalysis
 from gangproof.systems.ray.forecast import Fate, Starts, describe
 from reference.cluster import Caveat, Reason, ReasonCode
 from reference.cluster.reasons import CaveatCode
-from reference.errors import sample
+from reference.errors import series
 from reference.schedulers.ray.dynamics import Kind
 from reference.schedulers.ray.node import TerminationCause
 
@@ -39,7 +39,7 @@ class _Verifier:
         if len(self._holders) > 1:
             for names in self._analysis.forecast.left_waiting():
                 if len(names) > 1 and names & could and all(self._is_lost(name) for name in names):
-                    text = f"{sample(sorted(names))} have each lost a node, and keep bundles that the others need"
+                    text = f"{series(sorted(names))} have each lost a node, and keep bundles that the others need"
                     violations.append(self._violation(text, sorted(names)))
                     break
         proof = "placement groups start whole, and none that is being rescheduled is blocked by another"
@@ -56,7 +56,7 @@ class _Verifier:
         for name, nodes in self._analysis.losing_groups.items():
             if any(each.owner == name and each.node not in nodes for each in holdings):
                 text = (
-                    f"{name} loses its bundles on {sample(nodes)}, which the autoscaler terminates, and keeps the rest"
+                    f"{name} loses its bundles on {series(nodes)}, which the autoscaler terminates, and keeps the rest"
                 )
                 violations.append(Violation(text, {name: Reason(text, ReasonCode.PREEMPTED)}))
         proof = "placement groups start whole, and each that has lost a node gets its bundles back"
@@ -71,7 +71,7 @@ class _Verifier:
             texts.append(f"the minima need {least} nodes, but the cluster may have {request.max_num_nodes}")
         causes = (TerminationCause.MAX_NUM_NODE_PER_TYPE, TerminationCause.MAX_NUM_NODES)
         if excess := [each.instance for each in reply.to_terminate if each.instance and each.cause in causes]:
-            texts.append(f"there are more nodes than max_workers allows, so the autoscaler terminates {sample(excess)}")
+            texts.append(f"there are more nodes than max_workers allows, so the autoscaler terminates {series(excess)}")
         doubts = list(filter(None, [self._analysis.doubt_about_constraint]))
         if not (reply.constraint_is_met or doubts):
             texts.append("the node types and their limits cannot provide all of request_resources")
@@ -98,9 +98,9 @@ class _Verifier:
     def _doubts_about_holders(self, least: int) -> Iterator[str]:
         analysis, export = self._analysis, self._analysis.export
         if analysis.losing_groups:
-            yield f"{sample(list(analysis.losing_groups))} will lose bundles and be rescheduled"
+            yield f"{series(list(analysis.losing_groups))} will lose bundles and be rescheduled"
         if analysis.unknown_holders and len(self._holders) + len(analysis.unknown_holders) >= least:
-            yield f"it is not known whether {sample(analysis.unknown_holders)} can get the bundles that were lost"
+            yield f"it is not known whether {series(analysis.unknown_holders)} can get the bundles that were lost"
         if len(self._holders) >= least:
             yield from (f"{name}: {doubt}" for name in self._holders if (doubt := self._fates[name][1]))
         may_hide = export.hides_nodes or (export.is_status and export.lasting_work and not export.names)

@@ -55,7 +55,7 @@ Those of waiting work and of queues are found by their readers, and those of pod
 def note_manifests(contents: Contents) -> bool:
     """Report the mistakes of the objects that were never applied, once all gangs are read.
 
-    Return whether there is such an object, other than a Node.
+    Return whether the API server may still refuse one of them.
     """
     scopes, releases = _Scopes(contents), RunningReleases(contents.index)
     manifests: list[Object] = []
@@ -77,7 +77,12 @@ def note_manifests(contents: Contents) -> bool:
         for caveat in find_doubts(obj.field, obj.group, obj.kind):
             scopes.note(obj, caveat)
             contents.diagnostics.add(obj.field, caveat.text, f"caveat {caveat.subject}")
-    return any(obj.kind != "Node" for obj in manifests)
+    return any(map(_may_be_refused, manifests))
+
+
+def _may_be_refused(obj: Object) -> bool:
+    """Nobody applies a Node, and a ConfigMap may have any data. An object with a time of creation exists already."""
+    return obj.kind not in ("Node", "ConfigMap") and not obj.field.peek("metadata", "creationTimestamp")
 
 
 def _mistakes(obj: Object, releases: RunningReleases) -> Iterator[Mistake]:

@@ -118,7 +118,7 @@ class CycleEndings:
         else:
             self._queue.set_aside(cycle.entry)
         self._gate.drop_if_done(root)
-        text = clauses(result.reason, f"preemption: {preemption.failure}")
+        text = clauses(result.reason, f"preemption does not help: {preemption.failure}")
         reason = reworded(result.reason, text, preemption=preemption.failure)
         return Record(
             EventName.CYCLE,

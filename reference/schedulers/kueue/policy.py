@@ -20,7 +20,7 @@ from reference.cluster import (
 )
 from reference.cluster.features import Feature, refuse
 from reference.cluster.placement import FlavorAssignment
-from reference.cluster.reasons import CaveatCode, prefixed
+from reference.cluster.reasons import CaveatCode, clauses
 from reference.cluster.settings.kueue import KueueSettings, Workload
 from reference.cluster.status import submitters
 from reference.errors import sample
@@ -253,7 +253,7 @@ def _reasons(cluster: Cluster, run: Admission, placed: Placement) -> Iterator[tu
             if is_quota:
                 yield each.name, Reason.of(why)
             else:
-                yield each.name, reworded(why, prefixed(f"has {quota}, but no nodes: ", why)).with_gang_subject()
+                yield each.name, reworded(why, clauses(f"has {quota}, but no nodes", why)).with_gang_subject()
 
 
 def _caveats(cluster: Cluster, run: Admission) -> Iterator[Caveat]:

@@ -6,7 +6,7 @@ from reference.cluster import Reason, ReasonCode
 from reference.cluster.amounts import resource_name, show
 from reference.cluster.reasons import clauses, prefixed
 from reference.cluster.settings.kueue import KueueChange, PreemptionPolicy, Workload
-from reference.errors import sample
+from reference.errors import sample, series
 from reference.schedulers.kueue.admission import Admission
 from reference.schedulers.kueue.assignment import Nomination
 from reference.schedulers.kueue.preemption import may_evict
@@ -78,11 +78,13 @@ def _shortage(run: Admission, workload: WorkloadState, found: Nomination) -> Rea
     by_flavor = {s.key[0]: s for s in sorted(found.shortages, key=lambda s: s.needed > queue.capacity(s.key))}
     parts, held = [], []
     for (flavor, resource), needed, available in by_flavor.values():
-        text = f"needs {show(resource, needed)} {resource_name(resource)}" + (f" of flavor {flavor}" if flavor else "")
+        text = f"it needs {show(resource, needed)} {resource_name(resource)}" + (
+            f" of flavor {flavor}" if flavor else ""
+        )
         if needed > (most := queue.capacity((flavor, resource))):
-            parts.append(f"{text}, can get at most {show(resource, most)}")
+            parts.append(f"{text}, but can get at most {show(resource, most)}")
         else:
-            parts.append(f"{text}, {show(resource, available)} available")
+            parts.append(f"{text}, with only {show(resource, available)} available")
             held.append(flavor)
     key, needed, available = by_flavor[next(iter(held or by_flavor))]
     details: dict[str, int | str] = {"resource": key[1], "flavor": key[0], "needed": needed, "available": available}
@@ -91,7 +93,7 @@ def _shortage(run: Admission, workload: WorkloadState, found: Nomination) -> Rea
         if holders := [each for each in run.state.holding(limit, key) if each.usage[key]]:
             details["holder"] = holders[0].name
             parts += [
-                f"that quota is held by {sample([each.name for each in holders], 3)}",
+                f"that quota is held by {series([each.name for each in holders], 3)}",
                 _why_no_victims(workload, holders, run.state.settings.changes),
             ]
     if found.passed_over:
@@ -120,4 +122,4 @@ def _why_no_victims(workload: WorkloadState, holders: list[WorkloadState], chang
         f"{name} is {policy}" + ("" if policy is PreemptionPolicy.NEVER else " and no holder qualifies")
         for name, policy in sorted({policies[queue is workload.queue] for queue in {each.queue for each in holders}})
     )
-    return f"no preemption: {', '.join(causes)}"
+    return f"it cannot preempt, because {', and '.join(causes)}"

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING
 
+from gangproof.runtime.english import counted
 from reference.cluster import Application, SortPolicy
 from reference.cluster.amounts import resource_name, show
 from reference.cluster.reasons import Reason, ReasonCode, clauses
@@ -20,18 +21,20 @@ def why_rejected(core: PartitionState, application: Application) -> Reason | Non
     """Return the rule that refuses ``application`` at submission, or None."""
     leaf = core.queues.leaf(application.queue)
     if application.is_gang and core.options.reject_fair and core.policy(leaf) is SortPolicy.FAIR:
-        text = f"rejected: queue {leaf.name} has sort policy FAIR, which cannot keep gangs whole"
+        text = f"it is rejected, because queue {leaf.name} has sort policy FAIR, which cannot keep gangs whole"
         return Reason(text, ReasonCode.REJECTED, queue=leaf.name)
     large = core.queues.too_large(leaf.name, application.placeholder_ask)
     if large is not None:
-        return exceeded("rejected: ask larger than the quota of", large, ReasonCode.REJECTED, core.nodes.system)
+        return exceeded(
+            "it is rejected, because it requests more than the quota of", large, ReasonCode.REJECTED, core.nodes.system
+        )
     return None
 
 
 def why_timed_out(core: PartitionState, app: TrackedApplication) -> Reason:
     """Return how far a gang came and what stopped it. Call it before the timer fires."""
     bound, members, cause = len(app.placeholders), app.application.members, _why_no_placeholder(core, app)
-    return timed_out(cause, clauses(f"placeholder timeout: {bound} of {members} reserved", cause), bound, members)
+    return timed_out(cause, clauses(at_timeout(bound, members), cause), bound, members)
 
 
 def why_pending(core: PartitionState, app: TrackedApplication) -> Reason:
@@ -47,17 +50,19 @@ def why_pending(core: PartitionState, app: TrackedApplication) -> Reason:
         return Reason(text, ReasonCode.QUEUE_ORDER, queue=app.leaf, holder=ahead.name)
     gate = cycle.stopped_by_gate(core, app)
     if gate is not None:
-        opening = "cannot start: the whole gang does not fit the free quota of"
+        opening = "the whole gang does not fit the free quota of"
         return exceeded(opening, gate, ReasonCode.QUOTA, core.nodes.system)
     full = core.queues.full_of_applications(app.leaf)
     if full is not None and not core.queues.is_counted(app):
         most = full.queue.max_applications or 0
-        text = f"cannot start: queue {full.name} runs {full.begun} gangs, maxapplications is {most}"
+        text = f"queue {full.name} runs {counted(full.begun, 'gang')}, and its maxapplications is {most}"
         return Reason(text, ReasonCode.MAX_APPLICATIONS, queue=full.name, limit=most)
     cause = _why_no_placeholder(core, app)
     if not app.begun:
         return cause
-    return reworded(cause, clauses(f"{len(app.placeholders)} of {app.application.members} reserved", cause))
+    return reworded(
+        cause, clauses(f"it holds {len(app.placeholders)} of {app.application.members} placeholders", cause)
+    )
 
 
 def _why_no_placeholder(core: PartitionState, app: TrackedApplication) -> Reason:
@@ -81,16 +86,15 @@ def why_no_quota(group: str, shortage: Shortage, system: str = "") -> Reason:
 
 def why_no_node(group: str, reasons: Counter[str | None], /, **details: int | str) -> Reason:
     """Count the nodes by what keeps a pod of the task group off them."""
-    counted = sorted((-count, reason) for reason, count in reasons.items() if reason)
-    text = "".join((", " if i else ": ") + node_count(-count, reason) for i, (count, reason) in enumerate(counted))
+    commonest = sorted((-count, reason) for reason, count in reasons.items() if reason)
+    text = "".join((", " if i else ": ") + node_count(-count, reason) for i, (count, reason) in enumerate(commonest))
     text = f"{reasons[None]} of {reasons.total()} nodes can take a {pod_of(group)}{text}"
     return Reason(text, ReasonCode.NO_NODE_FITS, task_group=group, nodes=reasons.total(), **details)
 
 
-def exceeded(opening: str, shortage: Shortage, code: ReasonCode, system: str = "") -> Reason:
-    """Return ``opening`` followed by the queue and the figures of ``shortage``."""
+def exceeded(opening: str, shortage: Shortage, code: ReasonCode, system: str = "", user: str = "the queue") -> Reason:
+    """Return ``opening`` followed by the queue and the figures of ``shortage``. ``user`` is who has the limit."""
     total, limit = (show(shortage.resource, amount) for amount in (shortage.needed, shortage.limit))
-    user = "that user or group" if code is ReasonCode.USER_LIMIT else "the queue"
     figures = f"{user} would use {total} {resource_name(shortage.resource, system)}, and its limit is {limit}"
     return Reason(
         f"{opening} queue {shortage.queue}: {figures}",
@@ -101,6 +105,11 @@ def exceeded(opening: str, shortage: Shortage, code: ReasonCode, system: str = "
         available=max(shortage.limit - shortage.needed + shortage.asked, 0),
         limit=shortage.limit,
     )
+
+
+def at_timeout(bound: int, members: int) -> str:
+    """Say how far a gang has come when its placeholders time out."""
+    return f"the placeholder timeout passes with {bound} of {members} pods reserved"
 
 
 def timed_out(cause: Reason, text: str, bound: int, minimum: int) -> Reason:

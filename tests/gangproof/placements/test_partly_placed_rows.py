@@ -15,8 +15,8 @@ CPU = Resources(vcore=1000)
 @pytest.mark.parametrize(
     ("minimum", "succeeded", "pod", "note"),
     [
-        (1, 0, {"is_terminating": True}, "(1 pod terminating); lacks 1 pod"),
-        (1, 0, {"is_placeholder": True}, "(1 placeholder); lacks 1 pod"),
+        (1, 0, {"is_terminating": True}, "(1 pod terminating), and lacks 1 pod"),
+        (1, 0, {"is_placeholder": True}, "(1 placeholder), and lacks 1 pod"),
         (4, 2, {}, "; 2 pods already succeeded"),
         (3, 0, {}, ", 1 not created"),
     ],

@@ -126,7 +126,7 @@ def test_placeholders_share_a_quota_with_other_new_gangs(tmp_path, limit, expect
 
 def test_a_soft_gang_that_never_fits_runs_in_part(tmp_path):
     path = written(tmp_path / "c.json", [node(4), yunikorn_conf(a=99), yunikorn_job("big", 5, 5)])
-    assert "style is Soft" in " ".join(printed(explain_pending(path)).split())
+    assert "gangSchedulingStyle is Soft" in " ".join(printed(explain_pending(path)).split())
     assert "runs 4 pods" in printed(simulate_cluster(path))
 
 

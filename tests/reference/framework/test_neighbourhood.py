@@ -98,7 +98,7 @@ def test_placeholders_that_time_out_do_not_satisfy_affinity() -> None:
     """Two zones cannot hold three pods that are apart; the second gang fits beside the two placeholders."""
     made = replace(gangs((3, APART), (1, BESIDE_DB)), nodes=NODES[:3])
     pending = schedule(made, "yunikorn-current").placement.pending
-    assert pending["g0"].startswith("placeholder timeout: 2 of 3 reserved")
+    assert pending["g0"].startswith("the placeholder timeout passes with 2 of 3 pods reserved")
     assert pending["g1"].endswith("3 where the node does not match the pod affinity")
 
 

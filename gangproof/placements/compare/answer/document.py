@@ -56,6 +56,17 @@ def comparison_document(
         yield from (new_pods(report, policy) for policy in report.comparison.policies)
 
 
+def _names_in_table(report: ComparisonRecord) -> Iterator[str]:
+    """Explain the rows whose names are not in the input."""
+    policies = {run.policy for run in report.runs.values()}
+    if "yunikorn-current" in policies:
+        yield "yunikorn-current is today's YuniKorn."
+    elif DESIGN_POLICY in policies:
+        yield "For today's YuniKorn, use the policy yunikorn-current."
+    if report.comparison.policies[0].stranding and not (report.is_of_slurm or "moves" in report.objectives):
+        yield "The gap leaves out the gain from moving (evicting) pods."
+
+
 def _heuristics_text(report: ComparisonRecord) -> str:
     """A table of jobs gets these policies by default, so their names are new to the reader."""
     names = [name for name, run in report.runs.items() if _is_heuristic(run.policy)]
@@ -120,7 +131,8 @@ def _screen(
         if is_view and not picture:
             picture = picture_of_loss(report, results[0], finding.decision)
             yield from picture
-    yield " ".join(filter(None, [_COLUMNS, WEIGHT if has_weights(report) else "", _heuristics_text(report)]))
+    legend = [_COLUMNS, WEIGHT if has_weights(report) else "", *_names_in_table(report), _heuristics_text(report)]
+    yield " ".join(filter(None, legend))
     yield with_equal_rows_merged(placement_table(report), policies)
     footnotes = [optimum_remark(report, is_view=is_view)]
     footnotes += [note.brief if brief_notes else note.text for note in notes(report, " ".join(said), is_view=is_view)]

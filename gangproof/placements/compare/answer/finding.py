@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 from gangproof.output.document import Block, Bullets, Code, Hint, Labelled, Medium, Only
 from gangproof.output.text import WIDTH
 from gangproof.placements.compare.record import Compared
+from gangproof.placements.wording.reasons import stays_pending
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.cluster import Cluster, Reason
 from reference.errors import series
@@ -133,9 +134,9 @@ class Subject:
         return series(gangs, 1 if self.brief else 3)
 
     def reason(self, gang: str) -> str:
-        """Return why the policy leaves a gang pending, as a sentence."""
+        """Return why the policy leaves a gang pending, in sentences."""
         reason = Reason.of(self.result.placement.pending[gang])
-        return f"{gang} stays pending: {reason.first_clause if self.brief else reason}."
+        return stays_pending(gang, reason.first_clause if self.brief else reason)
 
 
 def verb(gangs: Sequence[str], plural: str) -> str:

@@ -93,7 +93,7 @@ def doubt_text(result: PolicyResult) -> str:
         return ""
     verb = "starts" if len(result.doubts) == 1 else "start"
     cause = next(iter(result.doubts.values()))
-    return f"It is unknown whether {series(result.doubts, 3)} really {verb}: {cause.removesuffix('.')}."
+    return f"It is unknown whether {series(result.doubts, 3)} really {verb}. Cause: {cause.removesuffix('.')}."
 
 
 def tie_loss_text(result: PolicyResult) -> str:

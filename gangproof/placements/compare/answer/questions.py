@@ -16,11 +16,18 @@ from gangproof.placements.compare.answer.gap import (
     timeout_text,
 )
 from gangproof.placements.compare.answer.losses import held_back_text, loss_range, nothing_placed_hint
-from gangproof.placements.compare.answer.regrets import amount_in_phase, decision_text, regret_text
+from gangproof.placements.compare.answer.regrets import (
+    amount_in_phase,
+    could_start_text,
+    decision_text,
+    is_plain_refusal,
+    regret_text,
+)
 from gangproof.placements.compare.answer.settings import setting_change
 from gangproof.placements.compare.answer.stranded import deficit_text, requeue_text, stranded_finding
 from gangproof.placements.compare.record import Compared
 from gangproof.placements.wording.amounts import amount_text
+from gangproof.placements.wording.reasons import stays_pending
 from gangproof.runtime.english import counted
 from reference.cluster import ReasonCode
 from reference.errors import series
@@ -139,7 +146,7 @@ def _by_packing(subject: Subject, losses: Losses) -> Finding:
             )
         elif not subject.brief:
             lost.append(f"{names} could also start, ahead of the gangs that come later.")
-    why = [decision_text(decision, gang) for gang, decision in losses.decisions.items()][:1]
+    why = _first_decision(subject, losses)
     if not (why or subject.result.stranding):
         why = [subject.reason((*packing.gangs, *losses.passed_over)[0])]
     changes = list(_setting(subject, losses))
@@ -154,6 +161,16 @@ def _by_packing(subject: Subject, losses: Losses) -> Finding:
     return Finding(lost, why, changes, next(iter(losses.decisions.values()), None))
 
 
+def _first_decision(subject: Subject, losses: Losses) -> list[str]:
+    """If the policy has only refused a gang that fits, its own reason is the cause."""
+    for gang, decision in losses.decisions.items():
+        is_refused = is_plain_refusal(decision) and gang in subject.result.placement.pending
+        if is_refused and not subject.brief:
+            return [subject.reason(gang), could_start_text(decision, gang)]
+        return [decision_text(decision, gang)]
+    return []
+
+
 def _by_rules(subject: Subject, losses: Losses) -> Finding:
     usable = losses.held_back_loss
     assert usable
@@ -161,7 +178,7 @@ def _by_rules(subject: Subject, losses: Losses) -> Finding:
     first = next(held for held in losses.held_back if held.gang == usable.gangs[0])
     return Finding(
         [f"A scheduling rule holds back {gangs}. {_no_packing_loss(losses)}."],
-        [f"{first.gang} stays pending: {held_back_text(first)}."],
+        [stays_pending(first.gang, held_back_text(first))],
         _setting_or_hint(subject, losses),
     )
 
@@ -172,7 +189,7 @@ def _against_optimum(subject: Subject, losses: Losses) -> Finding:
     own, best = next(
         pair for pair in zip(standing.policy, standing.best, strict=True) if pair[0].value != pair[1].value
     )
-    optimum = "the optimum" if standing.proven else "a better placement"
+    optimum = "the best possible placement" if standing.proven else "a better placement"
     optimal = subject.compared.comparison.shown_beside(result).placement
     gained = [gang for gang in optimal.admitted if gang in result.placement.pending]
     if own.counts_starts:
@@ -205,7 +222,7 @@ def _without_lost_gangs(subject: Subject, losses: Losses) -> Finding:
         found.lost.append(f"{series(waiting, 1 if waiting[2:] else 2)} still {verb(waiting, 'wait')}.")
         held = next((held for held in losses.held_back if held.gang == waiting[0]), None)
         if held:
-            found.why.append(f"{held.gang} stays pending: {held_back_text(held)}.")
+            found.why.append(stays_pending(held.gang, held_back_text(held)))
         else:
             found.why += [*_why_it_waits(subject, waiting[0]), *_hidden_limit(subject, waiting[0])]
         found.changes += _setting_or_hint(subject, losses)

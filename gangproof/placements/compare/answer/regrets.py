@@ -127,6 +127,16 @@ def decision_text(decision: Regret, lost: str) -> str:
     return f"{lost} is left pending, although it could start on {better}."
 
 
+def is_plain_refusal(decision: Regret) -> bool:
+    """Return whether the policy leaves out a gang that has room, with no flavor or card to blame."""
+    return decision.kind is Mistake.REFUSAL and not (_has_other_flavor(decision) or decision.may_need_other_cards)
+
+
+def could_start_text(decision: Regret, gang: str) -> str:
+    """Name the nodes that have room for a refused gang."""
+    return f"When its turn came, {gang} could have started on {_choices(decision)[1]}."
+
+
 def _further_need(regret: Regret) -> str:
     """Say what else the better decision needs. It suffices alone if no gang must yield, and one gang gains."""
     if regret.displaced:

@@ -57,7 +57,8 @@ def placement_table(report: ComparisonRecord) -> Table:
     for name, result, best in optima(report):
         phases = best.phases if report.has_several_objectives else result.standing.best or best.phases[:1]
         cluster = report.clusters.get(result.name, report.cluster)
-        rows.append(row(name, cluster, best.placement, best.objective.nodes, _optimum_gap(phases, result, admitted)))
+        gap = _optimum_gap(phases, result, admitted) + " (uncertain)" * bool(report.doubts)
+        rows.append(row(name, cluster, best.placement, best.objective.nodes, gap))
     plan = (first.stranding and first.stranding.requeues) or report.plans.get(first.name)
     if plan and (moved := plan.placement):
         count = len(moves_by_job(report.cluster, moved.moves) if report.is_of_slurm else moved.moves)
@@ -150,10 +151,15 @@ def _other_gangs_remark(report: ComparisonRecord) -> str:
     if not (first.standing.falls_short and set(first.placement.admitted).difference(best.admitted)):
         return ""
     if len(best.admitted) > len(first.placement.admitted):
-        return "The optimum starts other gangs than the policy, because it ignores their order and fair shares."
+        return (
+            f"The best placement starts other gangs than {first.name}, because it ignores their order and fair shares."
+        )
     phase = first.standing.open_phase
     aim = "weight" if phase is None or phase.name == "admission" else phase_noun(phase.name).partition(" ")[0]
-    return f"The optimum does not start more gangs than the policy. It chooses other gangs, which do better in {aim}."
+    return (
+        f"The best placement does not start more gangs than {first.name}. It chooses other gangs, which do better in "
+        f"{aim}."
+    )
 
 
 def loss_table(report: ComparisonRecord) -> Table:

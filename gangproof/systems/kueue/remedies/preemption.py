@@ -9,10 +9,10 @@ from gangproof.systems.kueue.loop_changes import PREEMPTION_LIMITS
 from gangproof.systems.kueue.remedies.objects import KueueObjects
 from gangproof.systems.remedies.setting import Risk, SettingChange
 from reference.cluster.settings.kueue import QueueSpec
-from reference.errors import sample
+from reference.errors import series
 from reference.manifests.core.objects import Object
 
-_PRICE: Final = "a gang can take its resources back in fewer cases"
+_PRICE: Final = "a waiting gang may preempt fewer of the running gangs, so it may wait longer"
 
 
 def stricter_policies(kueue: KueueObjects) -> Iterator[SettingChange]:
@@ -29,7 +29,7 @@ def stricter_policies(kueue: KueueObjects) -> Iterator[SettingChange]:
                 names.append(queue.name)
                 edits += _edits(queue, spec, stricter)
         if names:
-            text = f"{limit.text} {plural('ClusterQueue', len(names))} {sample(names)}"
+            text = f"{limit.text} {plural('ClusterQueue', len(names))} {series(names)}"
             yield SettingChange(text, Risk.SCHEDULER, tuple(edits), price=_PRICE)
 
 

@@ -27,7 +27,7 @@ from reference.cluster.amounts import exact, resource_name
 from reference.cluster.edits import is_expected_to_finish
 from reference.cluster.settings.kueue import ResourceFlavor
 from reference.cluster.unstated import is_unstated
-from reference.errors import sample
+from reference.errors import series
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.templates import text_at
 from reference.manifests.kueue import GROUP
@@ -154,7 +154,7 @@ def all_covered(kueue: KueueObjects) -> Iterator[SettingChange]:
         return
     if edits := tuple(edit for setting in covered_resources(kueue) for edit in setting.at(1).edits):
         queues = sorted(queue.name for queue in kueue.cluster_queues)
-        shown = f"{plural('ClusterQueue', len(queues))} {sample(queues)}"
+        shown = f"{plural('ClusterQueue', len(queues))} {series(queues)}"
         yield SettingChange(
             f"cover cpu and memory in {shown}, with as much quota as the nodes offer", Risk.CAUSE, edits
         )
@@ -168,7 +168,7 @@ def shared_cohort(kueue: KueueObjects, *, lends: bool) -> Iterator[Setting]:
     if len(queues) > 1 and (alone := [each for each in queues if not cohort_of(each)]):
         key = "cohort" if kueue.api_version.endswith("/v1beta1") else "cohortName"
         edits = [assign(each.spec, key, name) for each in alone]
-        text = f"put {plural('ClusterQueue', len(alone))} {sample([q.name for q in alone])} into cohort {name}"
+        text = f"put {plural('ClusterQueue', len(alone))} {series([q.name for q in alone])} into cohort {name}"
         if lends:
             yield switch(f"{text}, to share unused quota", Risk.GUARANTEE, *edits, price=_LENDING)
             return

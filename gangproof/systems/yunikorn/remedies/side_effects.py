@@ -7,7 +7,7 @@ from gangproof.analysis.editing.steps import ApplyPhase
 from gangproof.systems.remedies.setting import SettingChange
 from reference.cluster import Cluster, Constraints, Queue, Resources, total
 from reference.cluster.progress import partly_placed
-from reference.errors import sample
+from reference.errors import series
 
 
 def reserving_gangs(cluster: Cluster) -> set[str]:
@@ -39,9 +39,9 @@ def side_effect(before: Cluster, after: Cluster, changes: Sequence[SettingChange
 def _harm_of_restart(before: Cluster, after: Cluster, holding: set[str], stopped: set[str]) -> str:
     """The gangs in ``holding`` have placeholders. The steps delete those in ``stopped``."""
     if running := _running_gangs(after):
-        return f"the restarted scheduler would create placeholders again for {sample(running)}"
+        return f"the restarted scheduler would create placeholders again for {series(running)}"
     if overdue := sorted(_older_than_timeout(before) - stopped):
-        return f"after the restart, {sample(overdue)} would time out with the first placeholder"
+        return f"after the restart, {series(overdue)} would time out with the first placeholder"
     gangs = before.gangs()
     for name in sorted(holding - stopped):
         if any(each.max_applications for each in after.queues.path(gangs[name].definition.queue)):

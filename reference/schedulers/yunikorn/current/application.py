@@ -23,12 +23,12 @@ class Obstacle(enum.Enum):
     """Why preemption does not place an ask."""
 
     DISABLED = "preemption is disabled"
-    NO_GUARANTEE = "no preemption: its queue has no guaranteed resources"
-    NEVER = "no preemption: its preemptionPolicy is Never"
-    GUARANTEE_USED = "no preemption: its queue would exceed its guarantee"
-    NO_VICTIMS = "no preemption: guarantees, priorities or fences protect the pods of other queues"
-    NO_NODE = "no preemption: no unreserved node has enough eligible victims"
-    SHORTFALL = "no preemption: the eligible victims hold less than the pod requests"
+    NO_GUARANTEE = "it cannot preempt, because its queue has no guaranteed resources"
+    NEVER = "it cannot preempt, because its preemptionPolicy is Never"
+    GUARANTEE_USED = "it cannot preempt, because its queue would exceed its guarantee"
+    NO_VICTIMS = "it cannot preempt, because guarantees, priorities or fences protect the pods of other queues"
+    NO_NODE = "it cannot preempt, because no unreserved node has enough eligible victims"
+    SHORTFALL = "it cannot preempt, because the eligible victims hold less than the pod requests"
     ALREADY_PREEMPTED = "it preempted without getting room, and a pod preempts only once"
 
 

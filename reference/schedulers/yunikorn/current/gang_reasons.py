@@ -2,7 +2,7 @@
 
 A gang first holds its room with *placeholder* pods, and times out if they are not all bound. A *Hard* gang then fails,
 while a *Soft* one goes on as ordinary pods. The reason names the latest of those stages that matters, and then the
-cause, such as "placeholder timeout: 3 of 4 reserved; " followed by why the fourth found no node.
+cause, such as a timeout with 3 of 4 pods reserved, followed by why the fourth found no node.
 
 ``gang.rejected``, ``timed_out`` and ``preempted`` are each a reason, or None if that has not happened.
 """
@@ -12,7 +12,7 @@ from reference.framework.reasons import reworded
 from reference.schedulers.yunikorn.current.gang import Gang
 from reference.schedulers.yunikorn.current.gang_shim import GangShim
 from reference.schedulers.yunikorn.current.reasons import why_waiting
-from reference.schedulers.yunikorn.reasons import timed_out
+from reference.schedulers.yunikorn.reasons import at_timeout, timed_out
 
 
 def why_not_running(shim: GangShim, name: str) -> Reason:
@@ -23,7 +23,7 @@ def why_not_running(shim: GangShim, name: str) -> Reason:
     """
     gang = shim.gangs.get(name) or shim.ended[name]
     if gang.rejected:
-        return reworded(gang.rejected, f"rejected: {gang.rejected}")
+        return reworded(gang.rejected, f"it is rejected: {gang.rejected}")
     if name in shim.ended and gang.timed_out:
         return gang.timed_out
     cause, bound, members = _cause(shim, gang), len(gang.bound), gang.needed.total()
@@ -31,7 +31,7 @@ def why_not_running(shim: GangShim, name: str) -> Reason:
     if gang.timed_out and cause is gang.preempted:
         return reworded(cause, clauses(cause, gang.timed_out))
     if gang.timed_out:
-        text = f"placeholder timeout, resumed without its gang (Soft): {bound} of {members} pods run"
+        text = f"after the placeholder timeout it runs {bound} of {members} pods, as its style is Soft"
         return timed_out(cause, clauses(text, cause), bound, members)
     if gang.unreserved:  # it still waits for placeholders, so their size is not the problem yet
         return cause
@@ -46,7 +46,7 @@ def why_timed_out(shim: GangShim, gang: Gang) -> Reason:
     """Return the reason for a placeholder timeout that is about to fire, while the gang still has its pods."""
     cause, bound = _cause(shim, gang), len(gang.bound)
     members = sum(group.min_member for group in gang.groups.values())
-    return timed_out(cause, clauses(f"placeholder timeout: {bound} of {members} reserved", cause), bound, members)
+    return timed_out(cause, clauses(at_timeout(bound, members), cause), bound, members)
 
 
 def _cause(shim: GangShim, gang: Gang) -> Reason:

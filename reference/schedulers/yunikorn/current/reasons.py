@@ -5,7 +5,7 @@ from collections.abc import Iterable
 
 from reference.cluster import NOTHING
 from reference.cluster.reasons import Reason, ReasonCode, clauses
-from reference.errors import sample
+from reference.errors import sample, series
 from reference.framework.reasons import pod_of, reworded
 from reference.schedulers.yunikorn.current.application import Application, Obstacle, Request
 from reference.schedulers.yunikorn.current.partition_state import PartitionState
@@ -22,7 +22,7 @@ def why_waiting(partition: PartitionState, app: Application, ask: Request) -> Re
     if app.state is ApplicationState.ACCEPTED:
         for queue in reversed(app.queue.path()):
             if not queue.slots.can_run(app.id):
-                text = f"cannot start: queue {queue.name} has reached maxapplications"
+                text = f"queue {queue.name} has reached maxapplications"
                 return Reason(text, ReasonCode.MAX_APPLICATIONS, queue=queue.name)
     group = ask.task_group
     if limited := _why_limited(partition, app, ask, group):
@@ -72,7 +72,7 @@ def _why_no_quota(
                 if needed - held.total() > limit:
                     return reason
                 holders = [holder for holder, _ in held.most_common()]
-                text = clauses(reason, f"part of that quota is held by placeholders of {sample(holders)}")
+                text = clauses(reason, f"part of that quota is held by placeholders of {series(holders)}")
                 return reworded(reason, text, ReasonCode.QUOTA_HELD, holder=holders[0])
     return None
 
@@ -96,7 +96,7 @@ def _why_limited(partition: PartitionState, app: Application, ask: Request, grou
     ):
         running = tracker.running.get(queue, set())
         if app.state is ApplicationState.ACCEPTED and app.id not in running and 0 < limit.applications <= len(running):
-            text = f"cannot start: {kind} {owner} has reached maxapplications {limit.applications} in queue {queue}"
+            text = f"{kind} {owner} has reached maxapplications {limit.applications} in queue {queue}"
             return Reason(text, ReasonCode.USER_LIMIT, queue=queue, limit=limit.applications, **{kind: owner})
         needed = tracker.usage.get(queue, NOTHING) + ask.resources
         if limit.resources.is_zero():
@@ -105,6 +105,6 @@ def _why_limited(partition: PartitionState, app: Application, ask: Request, grou
             if ask.resources.amount(name) and needed[name] > most:
                 shortage = Shortage(queue, name, needed[name], most, ask.resources[name])
                 opening = f"one more {pod_of(group)} exceeds the limit of {kind} {owner} in"
-                cause = exceeded(opening, shortage, ReasonCode.USER_LIMIT, partition.nodes.system)
+                cause = exceeded(opening, shortage, ReasonCode.USER_LIMIT, partition.nodes.system, f"the {kind}")
                 return reworded(cause, cause, **{kind: owner})
     return None

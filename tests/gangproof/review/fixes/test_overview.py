@@ -9,13 +9,13 @@ from gangproof.analysis.verification import Question, Verdict
 from gangproof.cli import main
 from gangproof.output.text import to_text
 from gangproof.placements.wording.placement import caveat_lines
+from gangproof.placements.wording.reasons import cause_sentence
 from gangproof.review.actions import actions
 from gangproof.review.build import review, with_fixes
-from gangproof.review.causes import cause_sentence
 from gangproof.review.deadlock import deadlock_of
 from gangproof.review.effects import doubt_list
 from gangproof.review.fixes.report import describe, fix_lines
-from gangproof.review.fixes.results import Fix, Fixes, Problem
+from gangproof.review.fixes.results import Fix, Fixes, Harm, Problem
 from gangproof.review.overview import pools, queue_bars
 from gangproof.review.problems import problems, remedies
 from reference.cluster import Caveat, Reason, ReasonCode
@@ -100,6 +100,13 @@ def test_the_summary_of_pending_gangs_fits_one_screen_and_verbose_has_all(tmp_pa
     assert f"({sum(f'/{name}' not in short for name in names)} gangs)" in " ".join(short.split())
 
 
+@pytest.mark.slow
+def test_what_if_does_not_blame_a_change_for_a_loss_that_exists_without_it():
+    result = gangproof.what_if(STUCK.with_name("spark-gangs"), add_nodes={"worker-1": 1})
+    assert result.lost_anyway == result.may_be_lost == ("churn-features", "nightly-etl")
+    assert "with or without the change" in " ".join(printed(result).split())
+
+
 def test_what_if_gives_a_shared_cause_once():
     result = gangproof.what_if(STUCK, gangs=["speech", "vision"])
     short, full = (" ".join(printed(result, verbose=each).split()) for each in (False, True))
@@ -153,10 +160,11 @@ def test_queues_are_drawn_in_cpus_if_no_work_asks_for_a_gpu():
     assert [each.name for each in bars if each.waiting] == ["spark", "pipelines", "retention"]
 
 
-def test_harm_comes_first_and_a_shared_fix_is_not_denied():
+def test_harm_comes_before_the_gains_and_a_shared_fix_is_not_denied():
     verdicts = tuple((q, Verdict.VIOLATED, Verdict.HOLDS) for q in (Question.DEADLOCK, Question.NEVER_STARTS))
-    fix = Fix(("raise the quota",), (), ("loser",), verdicts, "", ())
-    assert describe(fix).index("loser") < describe(fix).index("quota")
+    fix = Fix(("raise the quota",), (), ("loser",), verdicts, "", (), harms=(("loser", Harm.EVICTED),))
+    described = describe(fix)
+    assert described.index("quota") < described.index("loser can then be evicted") < described.index("Verified")
     text = "\n".join(
         fix_lines(Fixes((Problem(Question.NEVER_STARTS, ("a",)), Problem(Question.DEADLOCK, ("a",), (fix,)))))
     )

@@ -113,33 +113,37 @@ FIVE = gang("x", "root.a", 5, unit=1000)
 REASONS = {
     "ask larger than quota": (
         cluster((99000,), tree(leaf("root.a", 4500)), FIVE), {},
-        "rejected: ask larger than the quota of queue root.a: the queue would use 5 vcore, and its limit is 4.5"),
+        ("it is rejected, because it requests more than the quota of queue root.a: "
+         "the queue would use 5 vcore, and its limit is 4.5")),
     "ask larger than the quota above": (
         cluster((99000,), tree(leaf("root.a"), quota=4000), FIVE), {},
-        "rejected: ask larger than the quota of queue root: the queue would use 5 vcore, and its limit is 4"),
+        ("it is rejected, because it requests more than the quota of queue root: "
+         "the queue would use 5 vcore, and its limit is 4")),
     "fair": (
         cluster((99000,), tree(leaf("root.a", policy=SortPolicy.FAIR)), FIVE), {},
-        "rejected: queue root.a has sort policy FAIR, which cannot keep gangs whole"),
+        "it is rejected, because queue root.a has sort policy FAIR, which cannot keep gangs whole"),
     "half reserved, nodes": (
         cluster((2000, 1000), tree(leaf("root.a")), FIVE), {},
-        "placeholder timeout: 3 of 5 reserved; 0 of 2 nodes can take a pod of g0: 2 not enough vcore"),
+        ("the placeholder timeout passes with 3 of 5 pods reserved; "
+         "0 of 2 nodes can take a pod of 'g0': 2 not enough vcore")),
     "half reserved, quota": (
         cluster((99000,), tree(leaf("root.a"), leaf("root.b"), quota=8000),
                 gang("y", "root.b", 5, unit=1000), gang("x", "root.a", 5, unit=1000, submitted=1)),
         {"gate": "none"},
-        ("placeholder timeout: 4 of 5 reserved; one more pod of g0 exceeds the quota of queue root: "
+        ("the placeholder timeout passes with 4 of 5 pods reserved; "
+         "one more pod of 'g0' exceeds the quota of queue root: "
          "the queue would use 9 vcore, and its limit is 8")),
     "gate": (
         cluster((99000,), tree(leaf("root.a", 8000)), gang("w", "root.a", 4, unit=1000), replace(FIVE, submitted=1)),
         {},
-        ("cannot start: the whole gang does not fit the free quota of queue root.a: "
+        ("the whole gang does not fit the free quota of queue root.a: "
          "the queue would use 9 vcore, and its limit is 8")),
     "maxapplications": (
         cluster((99000,), tree(leaf("root.a"), most=1), gang("w", "root.a", 1), replace(FIVE, submitted=1)), {},
-        "cannot start: queue root runs 1 gangs, maxapplications is 1"),
+        "queue root runs 1 gang, and its maxapplications is 1"),
     "no node": (
         cluster((999, 900), tree(leaf("root.a")), FIVE), {},
-        "0 of 2 nodes can take a pod of g0: 2 not enough vcore"),
+        "0 of 2 nodes can take a pod of 'g0': 2 not enough vcore"),
     "waits in line": (
         cluster((999,), tree(leaf("root.a")), replace(FIVE, name="w"), gang("x", "root.a", 1, submitted=1)),
         {"strict": True}, "waits behind w in queue root.a (fifo)"),
@@ -150,7 +154,7 @@ REASONS = {
             nodes=(
                 Node("n0", units(1), {"zone": "a"}, schedulable=False), Node("n1", units(0), {"zone": "a"}),
                 Node("n2", units(1), {"zone": "b"}), Node("n3", units(1)))), {},
-        "0 of 4 nodes can take a pod of g0: "
+        "0 of 4 nodes can take a pod of 'g0': "
         "2 nodeSelector zone=a does not match, 1 cordoned, 1 not enough vcore"),
 }  # fmt: skip
 

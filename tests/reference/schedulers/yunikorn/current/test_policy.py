@@ -136,11 +136,11 @@ def test_steps_are_named_as_actions_of_the_spec() -> None:
 @pytest.mark.parametrize(
     ("style", "admitted", "reason"),
     [
-        (GangStyle.HARD, ("small",), "placeholder timeout: 2 of 3 reserved; 0 of 1 nodes"),
+        (GangStyle.HARD, ("small",), "the placeholder timeout passes with 2 of 3 pods reserved; 0 of 1 nodes"),
         (
             GangStyle.SOFT,
             ("small",),
-            "placeholder timeout, resumed without its gang (Soft): 1 of 3 pods run; 0 of 1 nodes",
+            "after the placeholder timeout it runs 1 of 3 pods, as its style is Soft; 0 of 1 nodes",
         ),
     ],
 )
@@ -156,9 +156,9 @@ def test_a_gang_that_times_out_leaves_its_room_to_those_that_wait(
 @pytest.mark.parametrize(
     ("queue", "reason"),
     [
-        (leaf("root.a", 1), "rejected: the gang is larger than the maximum of queue root.a"),
+        (leaf("root.a", 1), "it is rejected: the gang is larger than the maximum of queue root.a"),
         (leaf("root.a", policy=SortPolicy.FAIR), "unsupported sort type"),
-        (leaf("root.a", 2), "one more pod of g0 exceeds the quota of queue root.a"),
+        (leaf("root.a", 2), "one more pod of 'g0' exceeds the quota of queue root.a"),
         (leaf("root.a", most=1), "queue root.a has reached maxapplications"),
         (leaf("root.a", most=0), "queue root.a has reached maxapplications"),
     ],
