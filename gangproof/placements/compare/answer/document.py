@@ -10,6 +10,7 @@ from gangproof.output.diagnostics import likely_mistakes_of, other_warnings
 from gangproof.output.document import Block, Details, Heading, Headline, Lines
 from gangproof.output.text import to_text
 from gangproof.placements.compare.answer.details import WEIGHT, details, new_pods
+from gangproof.placements.compare.answer.gap import doubt_text
 from gangproof.placements.compare.answer.metrics import compaction_table
 from gangproof.placements.compare.answer.notes import caveat_paragraphs, notes, shown_caveats
 from gangproof.placements.compare.answer.overview import distinct_answers, headline
@@ -25,7 +26,7 @@ from gangproof.placements.compare.answer.table import (
 from gangproof.placements.compare.record import ComparisonRecord
 from gangproof.placements.wording.placement import release_line, validation_line
 from gangproof.runtime.english import counted
-from reference.errors import series
+from reference.errors import one_line, series
 from reference.framework.registry import is_external
 
 MAX_LINES: Final = 40
@@ -117,14 +118,18 @@ def _screen(
 ) -> Iterator[Block]:
     """``caveats`` is the number of kinds to show, or None for all. A view also has a picture of the first loss."""
     policies = len(report.comparison.policies)
-    if policies > 1:
+    answers = distinct_answers(report, brief=brief_answer, lists_moves=caveats is None, is_view=is_view)
+    said = [sentence for _, finding in answers for sentence in finding.lost + finding.why]
+    first = report.comparison.policies[0]
+    is_doubt_said = bool(first.doubts) and doubt_text(first) in said
+    if policies > 1 and is_doubt_said and len(answers[0][0]) == policies:  # there is nothing else to say about them
+        yield Headline(one_line(f"UNKNOWN: every result below is uncertain. {doubt_text(first)}"))
+        answers = []
+    elif policies > 1:
         yield Headline(headline(report))
     yield Lines([group.text for group in report.left_out])
-    said = []
     picture: list[Block] = []
-    answers = distinct_answers(report, brief=brief_answer, lists_moves=caveats is None, is_view=is_view)
     for results, finding in answers:
-        said += finding.lost + finding.why
         names = series([row_name(report, result) for result in results], 4 if len(results) == 4 else 3)
         title = [Heading(names) if is_view else f"Under {names}:"] if policies > 1 or report.left_out else []
         yield Lines([*title, *finding.blocks()])
@@ -136,7 +141,9 @@ def _screen(
     yield with_equal_rows_merged(placement_table(report), policies)
     footnotes = [optimum_remark(report, is_view=is_view)]
     footnotes += [note.brief if brief_notes else note.text for note in notes(report, " ".join(said), is_view=is_view)]
-    footnotes += caveat_paragraphs(shown_caveats(report), caveats)
+    cause = next(iter(first.doubts.values())) if is_doubt_said else ""
+    # The note on a gang also lists the other gangs that it concerns.
+    footnotes += caveat_paragraphs([each for each in shown_caveats(report) if each.gang or each.text != cause], caveats)
     yield Lines([*footnotes, validation_line(report.has_unapplied_manifests), release_line(report.release)])
     if policies > MAX_EXPLAINED_POLICIES and any(result.gap for result in report.comparison.policies):
         yield picture_of_gaps(report)

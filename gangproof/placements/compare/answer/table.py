@@ -5,7 +5,7 @@ import operator
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from gangproof.inputs.about import DESIGN, DESIGN_POLICY
+from gangproof.inputs.about import DESIGN, DESIGN_POLICY, policy_title
 from gangproof.output.document import Table
 from gangproof.output.text import percent
 from gangproof.placements.compare.answer.losses import loss_range
@@ -150,15 +150,13 @@ def _other_gangs_remark(report: ComparisonRecord) -> str:
     best = report.comparison.solution.placement
     if not (first.standing.falls_short and set(first.placement.admitted).difference(best.admitted)):
         return ""
+    name = policy_title(first.name)
     if len(best.admitted) > len(first.placement.admitted):
-        return (
-            f"The best placement starts other gangs than {first.name}, because it ignores their order and fair shares."
-        )
+        return f"The best placement starts other gangs than {name}, because it ignores their order and fair shares."
     phase = first.standing.open_phase
     aim = "weight" if phase is None or phase.name == "admission" else phase_noun(phase.name).partition(" ")[0]
     return (
-        f"The best placement does not start more gangs than {first.name}. It chooses other gangs, which do better in "
-        f"{aim}."
+        f"The best placement does not start more gangs than {name}. It chooses other gangs, which do better in {aim}."
     )
 
 
