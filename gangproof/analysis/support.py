@@ -306,6 +306,11 @@ class Support:
         general = self._caveats.get("", ())
         return next((doubt_from(each) for each in general if each.code is CaveatCode.RELEASE_UNCOMPARED), None)
 
+    def started_by_release(self, names: Iterable[str]) -> Diagnostic | None:
+        """Return why the user's release may start one of these gangs, which stay pending in the model."""
+        caveats = (caveat for name in names for caveat in self._caveats.get(name, ()))
+        return next((doubt_from(each) for each in caveats if each.code is CaveatCode.RELEASE_ADMITS), None)
+
     def quota_doubts(self) -> Iterator[Diagnostic]:
         """Yield why we cannot say that every quota is honoured."""
         return (doubt_from(each) for each in self._caveats.get("", ()) if Effect.EXCEEDS_QUOTA in each.effects)

@@ -211,6 +211,7 @@ class CaveatCode(enum.Enum):
     POD_LOSS = "pod loss"
     """The gang starts, but may then fail."""
     PREEMPTION_LOOP = "preemption loop"
+    RELEASE_ADMITS = "release admits"
     RELEASE_BLOCKS = "release blocks"
     RELEASE_UNCOMPARED = "release uncompared"
     """The scheduler is newer than the releases that were compared with the model, and may have mended any flaw."""

@@ -32,7 +32,7 @@ class ReleaseEffect(enum.Enum):
 
     BLOCKS = CaveatCode.RELEASE_BLOCKS.value
     """The gang may stay pending although it starts in the model."""
-    ADMITS = "release admits"
+    ADMITS = CaveatCode.RELEASE_ADMITS.value
     """The gang may start although it stays pending in the model."""
     VICTIMS = "release victims"
     """The gang may evict other pods than in the model."""

@@ -13,7 +13,7 @@ from gangproof.analysis.support import Support, is_deliberate, is_permanent, unh
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import listed, may_stay, needs_peers, violation
-from gangproof.analysis.verification.results import Question, Result, Verdict
+from gangproof.analysis.verification.results import Question, Result, Verdict, Violation
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import DefaultRuns
 from gangproof.runtime.diagnostic import Diagnostic
@@ -154,9 +154,14 @@ def _against_violation(result: Result, analysis: Analysis, budget: Budget) -> Di
         # A gang that is already below its minimum is a fact under any release.
         is_fact = result.question is Question.BELOW_MINIMUM and any(each.in_snapshot for each in violations)
         release = None if is_fact else analysis.support.uncompared_release()
-        doubts = (release or pools.against(each) for each in violations)
+        doubts = (release or _started_by_release(each, analysis) or pools.against(each) for each in violations)
     first = next(doubts, None)
     return first if first and all(doubts) else None
+
+
+def _started_by_release(found: Violation, analysis: Analysis) -> Diagnostic | None:
+    """A gang that starts whole is in no deadlock, and lacks no pods, unless it has been stuck all along."""
+    return None if found.in_snapshot else analysis.support.started_by_release(found.reasons)
 
 
 def _narrowed(support: Support, jobs: SeparateJobs, name: str, analysis: Analysis) -> Support:

@@ -168,8 +168,7 @@ _HOW_TO_NAME: Final = (
 
 def _with_newest_rules(cluster: Cluster) -> Cluster:
     version, settings = version_of(_NEWEST), cluster.settings.kueue or KueueSettings()
-    # Known gap: a doubt about this rule would keep the search for fixes from finding a Topology that ends with hosts.
-    gates = feature_gates(None, version) | {"TASNodeFeasibilityForAllLevels": False}
+    gates = feature_gates(None, version)
     newest = replace(
         settings,
         changes=changes_of(version, gates),

@@ -225,6 +225,18 @@ def test_kueue_checks_the_nodes_of_a_rack(file, release, starts, first_rack):
     assert ({each.node for each in placement.assignments} == {"b1", "b2"}) is starts
 
 
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("release", "verdict"), [(None, Verdict.UNKNOWN), ("0.17.8", Verdict.VIOLATED), ("0.21.2", Verdict.HOLDS)]
+)
+def test_a_gang_is_stuck_in_a_fragmented_rack_only_if_the_release_is_known(file, release, verdict):
+    nodes = [node(name, cpu=cpu, rack=name[0], pool="a") for name, cpu in {"a1": 6, "a2": 2, "b1": 4, "b2": 5}.items()]
+    gang = job(pods=2, annotations={"kueue.x-k8s.io/podset-required-topology": "rack"})
+    path = file(*nodes, *racks(), gang, *([chart(release)] if release else []))
+    results = verify(gangproof.load(path).cluster, questions=[Question.NEVER_STARTS, Question.BELOW_MINIMUM]).results
+    assert [result.verdict for result in results] == [verdict, verdict]
+
+
 def version_label(version):
     labels = {"app.kubernetes.io/name": "kueue", "app.kubernetes.io/version": version}
     return obj("v1", "ConfigMap", "kueue-version", {"labels": labels})
