@@ -119,9 +119,13 @@ def assert_holds(
 ) -> Checked | Proved:
     """Assert that the properties of a spec hold in every state that it can reach.
 
-    The test fails if a property is violated, and shows a shortest counterexample. It also fails if a property is
-    undecided, or was never put to the test. Unless you pass `only`, it fails too if an action can never happen.
-    A step with an error, such as a value out of range, always fails the test, because the search cannot go past it.
+    The test fails if a property is violated, and then shows the shortest sequence of steps that violates it. It also
+    fails if the search ends without a verdict. A step with an error, such as a counter that leaves its declared range,
+    always fails the test, because the search cannot go past that step.
+
+    The test also fails if a property holds only because the situation that it describes never arises, such as a rule
+    about evictions in a spec that never evicts. An action that can never happen fails the test too, unless you select
+    properties with ``only``.
 
     Args:
         spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
@@ -255,8 +259,12 @@ def assert_caught(case: CaughtBy, *, time_limit: float | None = None) -> None:
 def assert_conforms(spec: Spec, driver: str | Callable[..., object], /, **keywords: Any) -> FuzzedDriver:
     """Assert that a scheduler's code takes only steps that a spec allows, by testing it with random inputs.
 
-    Unless the keywords say otherwise, the test follows ``--hypothesis-seed``, and tries more inputs if Hypothesis's
-    settings have more examples. A failure is saved in Hypothesis's example database, and tried first the next time.
+    This test follows the settings of Hypothesis, the library for random testing. It takes its seed from pytest's option
+    `--hypothesis-seed`, unless you pass `seed`. If you raise Hypothesis's `max_examples` from 100 to 200, it sends
+    twice as many inputs, unless you pass `inputs` or `time_limit`.
+
+    If the test fails, it saves the failing inputs in Hypothesis's example database. The next run tries those inputs
+    first, so you see at once whether your repair works.
 
     Args:
         spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
@@ -298,8 +306,9 @@ def state_machine(
 ) -> type[RuleBasedStateMachine]:
     """Return a Hypothesis test that applies the same random steps to a spec and to your code, and compares them.
 
-    The spec chooses each step, so this suits code that decides nothing itself, such as a cache. It cannot find a
-    check that your code has left out. Use `assert_conforms` for that.
+    ``state_machine`` suits code that only records what it is told, such as a cache of pods. The test takes only steps
+    that the spec allows, so it cannot notice that your code would also accept a forbidden step, such as exceeding a
+    quota. To test code that makes scheduling decisions, use ``assert_conforms``.
 
     Args:
         spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.

@@ -56,9 +56,12 @@ def solve(
 ) -> Solution:
     """Find the best placement of the waiting gangs of a `Cluster`, beside its running pods.
 
-    This is the solver behind `gangproof.place`. The same input and seed give the same result, unless the time limit or
-    `watch` ends a search. Raises `ValueError` for an unknown method, `ProblemTooLarge` if a method or an objective
-    cannot handle the cluster, and `InputError` for an unknown objective or an unsupported rule.
+    `gangproof.place` calls this solver. The same cluster and seed always give the same placement, unless the search is
+    cut short, either by the time limit or by a callback that you pass as `watch`.
+
+    The function raises `ValueError` if the argument `method` has an unknown value. It raises `ProblemTooLarge` if the
+    cluster is too large or too complex for the solver. It raises `InputError` if a name in `objectives` is unknown, or
+    if the cluster has a placement rule that the solver does not support.
 
     Args:
         cluster: The cluster.
@@ -80,8 +83,12 @@ def solve(
         tie_break_limit: The most seconds for each search of a final objective `nodes`.
 
     Returns:
-        A `Solution` with the `placement`, its `status`, and the value and bound of each objective in `phases`. An
-        independent validator checks it, and `refusals` lists any rule that it breaks.
+        A `Solution`.
+
+        - `placement`: The gangs that start, and the nodes of their pods
+        - `status`: OPTIMAL if no better placement exists
+        - `phases`: For each objective, the `value` reached, and a `bound` that no placement can beat
+        - `refusals`: The rules that the placement breaks, by an independent check. Empty unless the solver has a bug.
 
     Example:
         >>> import solver_placement

@@ -145,8 +145,12 @@ def explain(
 ) -> Explained:
     """Show how a spec can reach a state, or why one of its actions can or cannot happen.
 
-    Give ``state``, ``action`` or both. If the spec has a parameter with the name of one of these options, build it
-    first, and pass ``machine(spec, ...)``.
+    To see the steps that lead to a situation, pass a condition, such as ``state="phase[app1] == RUNNING"``. To see why
+    a step can or cannot happen, pass that step, such as ``action="start(app1)"``. If you pass both, gangproof examines
+    the step in that situation.
+
+    Your spec may have a parameter with the same name as an argument of ``explain``, such as ``step``. To keep the two
+    apart, give the spec its values first, as in ``explain(gangproof.machine(spec, step=2), action="start(app1)")``.
 
     Args:
         spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
@@ -163,8 +167,11 @@ def explain(
         **parameters: Values for the spec's own parameters, such as ``quota=3``.
 
     Returns:
-        A result that ``print`` explains. With ``state``, ``reached.trace`` is the run, or None if there is none. With
-        ``action``, ``enabling.enabled`` says whether the step can happen, and ``enabling.guards`` has its conditions.
+        The explanation. Print it to read it.
+
+        - ``reached.trace``: If you passed ``state``, the steps that lead there, or None if no run does
+        - ``enabling.enabled``: If you passed ``action``, whether that step can happen
+        - ``enabling.guards``: If you passed ``action``, the conditions that the step requires
 
     Example:
         >>> len(gangproof.explain("reservation", state="phase[app1] == RESERVING").reached.trace)

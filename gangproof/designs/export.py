@@ -90,8 +90,12 @@ def export(
         **parameters: Values for the spec's own parameters, such as ``quota=3``.
 
     Returns:
-        A result whose ``text`` is the export. ``configuration`` is the configuration file for TLC, ``notes`` name the
-        properties that the format cannot express, and ``files`` are the files that were written.
+        The export.
+
+        - ``text``: The diagram or the model
+        - ``configuration``: The configuration file for TLC
+        - ``notes``: Notes on the properties that the format cannot express
+        - ``files``: The files that were written
 
     Example:
         >>> result = gangproof.export("gang", "tla", output=".")
@@ -125,10 +129,17 @@ def state_graph(machine: Spec, max_states: int = MAX_STATES, **parameters: objec
         **parameters: Values for the spec's own parameters, such as ``quota=3``.
 
     Returns:
-        A ``networkx.MultiDiGraph`` whose nodes are numbered in breadth-first order. A node has the attributes
-        ``state``, ``raw``, ``distance``, ``initial``, ``end`` and ``terminal``. Its ``state`` is a dictionary such as
-        ``{"phase[job1]": "RUNNING", "held[job1, node2]": 1}``. The key of an edge is its step, such as
-        ``"submit(app1)"``, and its attributes are ``action`` and ``arguments``.
+        A ``networkx.MultiDiGraph`` with a node for each state, numbered in breadth-first order, and an edge for each
+        step. The key of an edge is its step, such as ``"submit(app1)"``.
+
+        - ``state`` of a node: The values of the variables, such as
+          ``{"phase[job1]": "RUNNING", "held[job1, node2]": 1}``
+        - ``raw`` of a node: The same values as a tuple, in gangproof's own encoding
+        - ``distance`` of a node: The number of steps from the start
+        - ``initial`` of a node: Whether the system can start in this state
+        - ``end`` of a node: Whether no action can happen
+        - ``terminal`` of a node: Whether the spec counts the work as done
+        - ``action``, ``arguments`` of an edge: The action of the step, and its arguments
 
     Example:
         >>> graph = gangproof.state_graph("gang")

@@ -115,8 +115,11 @@ def replay(spec: Spec, trace: StrPath | Mapping[str, Any], /, **parameters: obje
             the trace stores.
 
     Returns:
-        A result that is true if the trace is a run of the spec. Otherwise ``step`` is the first step that the spec
-        does not allow, ``problem`` says why, and ``trace`` has the steps before it.
+        A result that is true if the spec allows every step of the trace.
+
+        - ``step``: The first step that the spec does not allow
+        - ``problem``: Why the spec does not allow that step
+        - ``trace``: The steps before that step
 
     Example:
         >>> start = {"#meta": {"index": 0}, "is_open": True}

@@ -119,8 +119,10 @@ def check_slice(
 ) -> Refinement:
     """Check that a bundled spec behaves like its slice, which is a simplified version that is easier to prove.
 
-    Each step of the spec must be a step of the slice, or leave the slice's state unchanged. What is proved for the
-    slice then also holds for the spec, at the sizes that were checked.
+    Some specs that come with gangproof have a simplified version, called a slice, which is easier to prove. A proof
+    about the slice is only useful if the slice allows everything that the full spec does. This function checks that,
+    for the numbers of gangs and nodes that you give. Each step of the full spec must be a step of the slice too, or
+    change nothing that the slice models.
 
     Args:
         spec: The name of a bundled spec that has a slice, such as ``"yunikorn"``.
@@ -129,8 +131,11 @@ def check_slice(
         **parameters: Values for the spec's own parameters, such as ``quota=3``.
 
     Returns:
-        A result whose ``is_slice`` says whether every step matches. If not, ``first_bad`` is the first step that does
-        not. ``seen_as`` maps each action of the spec to those of the slice.
+        The result of the check.
+
+        - ``is_slice``: Whether the slice allows every step of the full spec
+        - ``first_bad``: The first step that the slice does not allow, if any
+        - ``seen_as``: For each action of the full spec, the matching actions of the slice
 
     Example:
         >>> gangproof.check_slice("yunikorn", apps=1, size=1, nodes=1).is_slice

@@ -83,8 +83,10 @@ def vary(spec: Spec, /, **parameters: object) -> Variation:
         **parameters: Values for the spec's own parameters, such as ``quota=3``.
 
     Returns:
-        A ``Variation``. It is a machine, so every function accepts it. Its ``base`` is the unchanged machine, and its
-        ``state`` has the variables and helpers.
+        A ``Variation``. It is a spec too, so you can pass it to ``check``, ``prove`` or ``diff``.
+
+        - ``base``: The spec without your changes
+        - ``state``: The spec's variables and helper functions
 
     Example:
         >>> new = gangproof.vary("reservation")
@@ -99,7 +101,8 @@ def vary(spec: Spec, /, **parameters: object) -> Variation:
 def combine(spec: Spec, /, *variations: Callable[[Machine], Machine], **parameters: object) -> Variation:
     """Apply several variations to one spec, to see whether the changes work together.
 
-    If two of them change the same guard, write, helper, action or property, the error names both.
+    A variation is a change to a spec, such as dropping a quota check. If two variations change the same part of the
+    spec, such as the same condition of an action, ``combine`` raises an error that names both.
 
     Args:
         spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.

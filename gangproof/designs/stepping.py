@@ -92,8 +92,11 @@ def show(spec: Spec, /, **parameters: object) -> Shown:
         **parameters: Values for the spec's own parameters, such as ``quota=3``.
 
     Returns:
-        A listing that ``print`` shows. ``result[name]`` is one action or property with its helpers. Each of its
-        ``parts`` has a ``kind``, a ``name`` and ``lines``.
+        A listing. Print it to read it.
+
+        - ``result[name]``: One action or property, with the helper functions that it calls
+        - ``parts``: The spec's declarations, each with its ``name``, its ``lines`` of code, and a ``kind`` such as
+          ``"action"``
 
     Example:
         >>> listing = gangproof.show("reservation")
@@ -124,10 +127,18 @@ def run(
         **parameters: Values for the spec's own parameters, such as ``quota=3``.
 
     Returns:
-        A run. ``do`` returns the run with one more step, and ``at`` the run up to an earlier step. ``enabled`` lists
-        the steps that can happen next, and ``why_not`` explains one that cannot. ``value`` evaluates an expression,
-        ``expect`` asserts a condition, and ``explore`` shows buttons in a notebook. The attributes are ``state``,
-        ``trace``, and ``violated`` with the properties that are false.
+        A run, which is a sequence of steps. Its methods leave the run itself unchanged.
+
+        - ``do(action, *arguments)``: The run with one more step
+        - ``at(step)``: The run up to an earlier step
+        - ``enabled()``: The steps that can happen next
+        - ``why_not(action, *arguments)``: Why a step cannot happen next
+        - ``value(expression)``: The value of an expression in the last state
+        - ``expect(condition)``: Asserts that a condition is true in the last state
+        - ``explore()``: In a notebook, a button for each possible step
+        - ``state``: The values of the variables in the last state
+        - ``trace``: The steps so far
+        - ``violated``: The properties that the last state or step violates
 
     Example:
         >>> run = gangproof.run("reservation").do("submit", "app1").do("admit", "app1")

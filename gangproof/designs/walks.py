@@ -136,8 +136,12 @@ def simulate(
         **parameters: Values for the spec's own parameters, such as ``quota=3``.
 
     Returns:
-        A result whose ``outcome`` is the verdict. ``result[name]`` has the ``outcome`` and the ``trace`` of one
-        property, ``first_violation`` is the violated property with the shortest run, and ``seen`` has the statistics.
+        A result. Print it to see the whole answer.
+
+        - ``outcome``: The verdict
+        - ``result[name]``: One property, with its own ``outcome``, and the steps that violate it as ``trace``
+        - ``first_violation``: The violated property with the shortest run
+        - ``seen``: Statistics, such as the number of runs
 
     Example:
         >>> result = gangproof.simulate("gang", walks=100)

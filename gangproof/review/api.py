@@ -70,9 +70,13 @@ def review_cluster(
 ) -> Reviewed:
     """Check whether a cluster's gangs can deadlock or wait forever, and find fixes.
 
-    The review also checks that gangs keep their minimum and that queues keep to their quotas. It compares the scheduler
-    with the best placement, and runs `lint`. If the input has no gangs, it tries random workloads instead. If you give
-    two paths that are each a whole cluster, it compares them as before and after a change.
+    The review makes four checks: gangs do not deadlock, every gang can start, gangs keep their minimum number of pods,
+    and queues stay within their quotas. It also compares the scheduler's placement with the best possible one, and
+    looks for known mistakes in the manifests. If the input has no gangs, the review tries random workloads.
+
+    To review a change, such as a new queue configuration, pass two paths that are each a whole cluster: first the
+    cluster before the change, and then the cluster after it. The review then reports what the change fixes and what it
+    breaks.
 
     Args:
         *paths: A snapshot, or files and directories of manifests.
@@ -98,9 +102,13 @@ def review_cluster(
         workload: A new or empty directory for the manifests of a random workload that violates a check.
 
     Returns:
-        A result that is true only if the review found no violation and has an answer for every part. `checks` has the
-        four checks, and ``result["no_deadlock"]`` is one of them. `changes` has the effects of a change, `draws` the
-        test with random workloads, and `workload` the manifests of a workload that violates a check.
+        A result that is true only if the review found no violation and left nothing undecided.
+
+        - ``checks``: The four checks
+        - ``result["no_deadlock"]``: One check, by its name
+        - ``changes``: If you passed two clusters, the differences between their reviews
+        - ``draws``: The result of the test with random workloads, if there was one
+        - ``workload``: The manifests of a random workload that violates a check
 
     Example:
         >>> result = gangproof.review_cluster(gangproof.example("stuck-gangs"))

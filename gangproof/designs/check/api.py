@@ -57,8 +57,9 @@ def check(
 ) -> Checked:
     """Check the properties of a spec in every state that it can reach.
 
-    By default this checks one configuration, which is one value for each parameter of the spec. ``scopes``, ``draws``
-    and ranges such as ``quota=gangproof.Between(1, 4)`` check more configurations.
+    By default, ``check`` uses one value for each parameter of the spec, such as 2 jobs and a quota of 4. Such a choice
+    of values is called a configuration. To check every quota from 1 to 4, pass ``quota=gangproof.Between(1, 4)``. To
+    try 100 random configurations, pass ``draws=100``.
 
     Args:
         spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
@@ -98,10 +99,15 @@ def check(
             as a `Between`, and every combination of the values is then checked.
 
     Returns:
-        A result that is true only if the verdict is HOLDS. ``outcome`` is the verdict, and ``print`` shows the whole
-        answer. ``result[name]`` has the ``outcome`` and the ``trace`` of one property, and ``first_violation`` is the
-        violated property with the shortest run. ``coverage`` has the statistics of the search, ``costs`` the highest
-        total of each cost, and ``warnings`` the warnings. With ranges, ``rows`` has a row for each configuration.
+        A result that is true only if the verdict is HOLDS. Print it to see the whole answer.
+
+        - ``outcome``: The verdict
+        - ``result[name]``: One property, with its own ``outcome``, and the steps that violate it as ``trace``
+        - ``first_violation``: The violated property with the shortest run
+        - ``coverage``: Statistics of the search, such as the number of states
+        - ``costs``: For each cost that the spec counts, such as evictions, the highest total in one run
+        - ``warnings``: The warnings
+        - ``rows``: A row for each configuration, if you passed a ``Between``
 
     Example:
         >>> result = gangproof.check("gang", quota=3)

@@ -70,8 +70,13 @@ def conform(
 ) -> Conformed:
     """Check that a spec allows what a log records, and report the first record that it does not allow.
 
-    If you name a bundled spec and give no parameters, a log of YuniKorn or Kubernetes may have any size, but is checked
-    only against the rules for life cycles and sums. If you give some parameters, gangproof infers the others.
+    A log of YuniKorn or Kubernetes gets only a light check if you name the bundled spec and give no parameters. That
+    check works on a log of any size. It tests that each object, such as a pod, goes through its life cycle in a valid
+    order, and that the totals add up.
+
+    To check the scheduler's decisions in a log of YuniKorn or Kubernetes too, give at least one parameter of the spec,
+    such as ``quota=4``. gangproof then infers the other parameters from the log, and checks that the spec allows the
+    whole sequence of logged steps.
 
     Args:
         spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a spec's function, or a machine.
@@ -83,8 +88,11 @@ def conform(
         **parameters: Values for the parameters of the spec, such as ``quota=4``.
 
     Returns:
-        A result that is true if the log conforms and violates no property. ``ending`` is the verdict, ``divergence``
-        the first record that the spec does not allow, and ``broken`` the properties that the log violates.
+        A result that is true if the spec allows the log, and the log violates no property.
+
+        - ``ending``: The verdict
+        - ``divergence``: The first record of the log that the spec does not allow
+        - ``broken``: The properties that the log violates
 
     Example:
         >>> from pathlib import Path

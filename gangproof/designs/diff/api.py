@@ -77,10 +77,19 @@ def diff(
         **parameters: Values for each spec that has the parameter. A `Between` compares every value of a range.
 
     Returns:
-        A result that is true if nothing got worse. ``broke``, ``healed``, ``worse``, ``better`` and ``still_violated``
-        name properties, and ``result[NAME]`` says what became of one. ``totals`` and ``most_calls`` have the costs, and
-        ``broken_scopes`` the declared configurations with a fault. ``markdown()`` returns a comment to post. With a
-        range, ``ranges`` has the counts, and ``rows()`` returns a row for each configuration.
+        A result that is true if nothing got worse.
+
+        - ``broke``: The properties that only the new spec violates
+        - ``healed``: The properties that were violated before, and hold now
+        - ``still_violated``: The properties that both specs violate
+        - ``worse``, ``better``: Those of ``still_violated`` that the change makes worse, or better
+        - ``result[name]``: What the change does to one property
+        - ``totals``: For each cost that the specs count, such as evictions, the highest total in one run
+        - ``most_calls``: For each action, how often it can happen in one run
+        - ``broken_scopes``: The declared configurations in which the change breaks a property, or may do so
+        - ``markdown()``: The answer as a comment for a pull request
+        - ``ranges``: If you passed a ``Between``, in how many configurations each change occurs
+        - ``rows()``: If you passed a ``Between``, a row for each configuration
 
     Example:
         >>> change = gangproof.vary("reservation").drop_guard("admit", "one_at_a_time")

@@ -96,8 +96,12 @@ def fuzz_driver(
         **parameters: Values for the parameters of the spec, such as ``quota=4``.
 
     Returns:
-        A result that is true if the answer is PASSED. ``outcome`` is the verdict, and ``failure`` the failing run, if
-        any. ``covered`` counts the steps of each action, and ``untaken`` says why an action has none.
+        A result that is true if the verdict is PASSED.
+
+        - ``outcome``: The verdict
+        - ``failure``: The failing run, if any
+        - ``covered``: How often each action of the spec happened
+        - ``untaken``: For each action that never happened, the reason
 
     Example:
         >>> class Greedy:

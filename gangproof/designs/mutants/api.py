@@ -34,8 +34,10 @@ def list_mutants(
         reported: Return only the mutants that reproduce a bug that was reported for a real scheduler.
 
     Returns:
-        A dictionary from ``(spec, name)`` to the mutant. A mutant's ``violated`` names the property that should catch
-        it, and its ``make()`` builds the faulty machine.
+        A dictionary from ``(spec, name)`` to a mutant.
+
+        - ``mutant.violated``: The name of the property that should catch the mistake
+        - ``mutant.make()``: The spec with the mistake in it
 
     Example:
         >>> gangproof.list_mutants("reservation")["reservation", "no_quota"].violated
@@ -94,8 +96,10 @@ def mutants(
 ) -> MutantReport | MutationReport:
     """Test the properties of a spec, by checking that they catch deliberate mistakes.
 
-    A mutant is a copy of the spec with one such mistake. By default, the mutants are the entries of the list
-    ``MUTANTS`` in the spec's file or notebook.
+    A property that is too weak holds even for a faulty scheduler. To find such properties, gangproof checks mutants:
+    copies of the spec with one deliberate mistake each, such as a dropped quota check. A mutant "survives" if no
+    property catches its mistake. By default, gangproof takes the mutants from the list ``MUTANTS`` in the spec's file
+    or notebook.
 
     Args:
         spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, or a function that returns a machine. By default, all
@@ -113,8 +117,12 @@ def mutants(
         **parameters: With ``generated``, values for the spec's own parameters, such as ``quota=3``.
 
     Returns:
-        A result that is true only if no mutant survives or is undecided. For listed mutants, each of its ``trials``
-        has a ``name`` and a ``fate``. With ``generated``, it has all ``mutants`` and the ``survivors``.
+        A result that is true only if every mutant is caught.
+
+        - ``trials``: By default, an item for each mutant, with its ``name`` and its ``fate`` (caught, survives or
+          unknown)
+        - ``mutants``: If you passed ``generated=True``, all mutants
+        - ``survivors``: If you passed ``generated=True``, the mutants that no property catches
 
     Example:
         >>> result = gangproof.mutants("reservation", mutant="starts_early", workers=1)

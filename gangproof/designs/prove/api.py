@@ -70,8 +70,12 @@ def prove(
 ) -> Proved:
     """Prove properties of a spec with the solver z3, or find a run that violates one.
 
-    Usually you want ``any_values=True``, which covers every size and value. Without it or ``any_size``, the proof
-    covers one configuration, in runs of any length. A KeyboardInterrupt has the answer so far as its note.
+    Usually you want ``any_values=True``. The proof then covers any number of gangs and nodes, and every value of
+    parameters such as the quota. By default, the proof covers only the parameter values that you give, although for
+    runs of any length.
+
+    If you interrupt a long proof with Ctrl-C, you do not lose the properties that are already proved. The
+    ``KeyboardInterrupt`` has the partial answer as text in its attribute ``__notes__``.
 
     Args:
         spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a spec's function, or a machine.
@@ -97,8 +101,11 @@ def prove(
         **parameters: Values for the parameters of the spec, such as ``quota=4``.
 
     Returns:
-        A result that is true if the answer is HOLDS, and prints as the command does. ``outcome`` is the verdict, and
-        ``result[NAME]`` is that of one property. ``left_out`` names the properties that the proof does not cover.
+        A result that is true only if the verdict is HOLDS. Print it to see the whole answer.
+
+        - ``outcome``: The verdict
+        - ``result[name]``: The verdict of one property
+        - ``left_out``: The properties that the proof does not cover
 
     Example:
         >>> proof = gangproof.prove("gang", only="quota_never_exceeded")
@@ -181,8 +188,9 @@ def verify_certificate(
 ) -> Verified:
     """Check a certificate from `prove` with a second solver, cvc5.
 
-    gangproof takes only the hints of the proof from the file. It generates the checks from the spec again, so the
-    proof of another spec is refused.
+    A certificate is a proof that ``prove`` has saved in a file. gangproof does not trust that file. It takes the facts
+    that the proof rests on, and has cvc5 prove them again for the spec that you name. So a valid proof about some other
+    spec is refused.
 
     Args:
         file: The certificate.
@@ -192,8 +200,11 @@ def verify_certificate(
         **parameters: Values for the parameters of the spec that the proof kept fixed.
 
     Returns:
-        A result that is true if the answer is VERIFIED. ``answer`` is the verdict, ``problem`` says why a file is not
-        verified, and ``certified.claims`` names the properties that it proves.
+        A result that is true if the verdict is VERIFIED.
+
+        - ``answer``: The verdict
+        - ``problem``: Why the certificate is not verified
+        - ``certified.claims``: The properties that the certificate proves
 
     Example:
         >>> proof = gangproof.prove("gang", only="quota_never_exceeded", certificate="gang.smt2")

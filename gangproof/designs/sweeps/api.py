@@ -69,9 +69,11 @@ def sweep(
             of an option.
 
     Returns:
-        A result that is true only if every verdict is HOLDS. Each of its ``points`` has the ``parameters``, the
-        ``verdict`` and the ``reason`` of one check, and ``worst`` is the worst of them. ``rows`` suits
-        ``pandas.DataFrame``.
+        A result that is true only if every verdict is HOLDS.
+
+        - ``points``: An item for each combination, with its ``parameters``, ``verdict`` and ``reason``
+        - ``worst``: The item with the worst verdict, in the order violated, invalid, unknown, vacuous, holds
+        - ``rows``: The same items as dictionaries, for ``pandas.DataFrame``
 
     Example:
         >>> result = gangproof.sweep("reservation", quota=[2, 3], workers=1)

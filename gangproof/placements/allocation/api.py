@@ -53,9 +53,13 @@ def allocation_curves(
 ) -> AllocationCurves:
     """Measure how many GPUs each policy allocates as random requests fill the cluster.
 
-    This is the experiment of "Beware of Fragmentation" (USENIX ATC 2023). The waiting gangs arrive in random order,
-    followed by random copies, and none leaves. The order of the nodes is random too. An openb pod list is read as
-    single pods with their fractions of a GPU.
+    Use this to see how many GPUs a scheduling policy wastes through fragmentation. The input's waiting gangs arrive in
+    random order, and none ever leaves. Random copies of those gangs follow, until the requests add up to 130 % of the
+    cluster's GPUs by default. Each policy gets a curve of allocated GPUs against requested GPUs.
+
+    The experiment comes from the paper "Beware of Fragmentation" (USENIX ATC 2023), and it also shuffles the nodes. If
+    the input is openb, Alibaba's public trace of a GPU cluster, each pod is scheduled alone and may request a fraction
+    of a GPU.
 
     Args:
         cluster: Paths of manifests, folders or snapshots, Kubernetes objects, a `Cluster`, or a table of jobs (a file,
@@ -71,7 +75,10 @@ def allocation_curves(
         columns: The column of a table that holds each field, such as `{"gpus": "num_gpus"}`.
 
     Returns:
-        The curves. `allocated(policy)` has the final percentage under each seed, and `rows` has every point.
+        The curves.
+
+        - `allocated(policy)`: The percentage of the GPUs that the policy has allocated in the end, for each seed
+        - `rows`: A dictionary for each point of each curve
 
     Example:
         >>> jobs = [{"name": "small", "gpus": 1}]

@@ -62,8 +62,9 @@ def fuzz(
 ) -> Fuzzed:
     """Test a policy on random clusters and sequences of events.
 
-    An independent validator checks every placement. After a failure, the input is shrunk to the smallest that still
-    fails. After a pass, some of the clusters are compared with the optimum.
+    gangproof runs your scheduling policy on many random clusters, and checks that each placement is valid, for example
+    that no node is overfilled. If the policy fails, gangproof shrinks the cluster to a small example that still fails.
+    If the policy always passes, gangproof reports how far some of its placements are from the best possible ones.
 
     Args:
         policy: A function, `"FILE.py:NAME"`, `"exec:COMMAND"`, or the name of a bundled policy.
@@ -81,8 +82,11 @@ def fuzz(
             resources.
 
     Returns:
-        A result that is true if the policy passed, so a test can assert it. It has the `outcome`, any `failure` with
-        its `cluster`, and the `gap` to the optimum.
+        A result that is true if the policy passed, so a test can assert it.
+
+        - `outcome`: The verdict
+        - `failure`: What went wrong, if anything, with the failing input as `failure.cluster`
+        - `gap`: How far the policy falls short of the best placements
 
     Example:
         >>> def broken(cluster):

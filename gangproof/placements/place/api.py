@@ -120,8 +120,9 @@ def place(
 ) -> Placed:
     """Find the best possible placement of the waiting gangs, whatever the scheduler would do.
 
-    By default, the solver starts as many gangs as possible (for a table of jobs, as many GPUs), and then uses as few
-    nodes as possible. It evicts no pod.
+    By default, the solver starts as many gangs as possible, and then uses as few nodes as possible. If the input is a
+    table of jobs that gives them no weights, the solver puts as many GPUs to work as possible instead of counting
+    gangs. The solver evicts no pod.
 
     Args:
         cluster: Paths of manifests, folders or snapshots, Kubernetes objects, a `Cluster`, or a table of jobs (a file,
@@ -147,8 +148,12 @@ def place(
         columns: The column of a table that holds each field, such as `{"gpus": "num_gpus"}`.
 
     Returns:
-        The `placement`, its `status` (OPTIMAL if no placement is better), a `bound` on any other placement, and `rows`
-        with one entry for each gang.
+        The best placement that the solver has found.
+
+        - `placement`: The gangs that start, and the nodes of their pods
+        - `status`: OPTIMAL if no better placement exists
+        - `bound`: An upper limit on the total weight of the gangs that any placement can start
+        - `rows`: A dictionary for each waiting gang
 
     Example:
         >>> best = gangproof.place(gangproof.example("greedy-loses"))

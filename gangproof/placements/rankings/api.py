@@ -62,9 +62,12 @@ def rank(
 ) -> Ranking:
     """Rank policies on random workloads that are known to fit.
 
-    Each workload is made of copies of the input's gangs, and arrives at once on the emptied nodes. A policy's loss is
-    the share of the requested resource that it leaves waiting. Without `policies`, the cluster's own scheduler is
-    ranked, with its placement settings and a few heuristics.
+    gangproof removes the running pods from the cluster, and makes random workloads from copies of the input's gangs.
+    Each workload is known to fit, and all its gangs arrive at once. The best policy is the one that leaves the least
+    waiting. For example, a policy that starts only 48 of 64 requested GPUs has a loss of 25 %.
+
+    If you pass no `policies`, gangproof ranks the cluster's own scheduler against the same scheduler with other
+    placement settings, and against a few simple heuristics such as best-fit.
 
     Args:
         cluster: Paths of manifests, folders or snapshots, Kubernetes objects, a `Cluster`, or a table of jobs (a file,
@@ -89,8 +92,10 @@ def rank(
         columns: The column of a table that holds each field, such as `{"gpus": "num_gpus"}`.
 
     Returns:
-        The ranking, whose `policies` have the best first, each with its `name`, `rank` and `loss`. `rows` has one entry
-        for each policy and workload.
+        The ranking.
+
+        - `policies`: The policies, best first, each with its `name`, `rank` and mean `loss`
+        - `rows`: A dictionary for each policy and workload
 
     Example:
         >>> folder = gangproof.example("greedy-loses")

@@ -67,9 +67,13 @@ def schedule(
         columns: The column of a table that holds each field, such as `{"gpus": "num_gpus"}`.
 
     Returns:
-        The `placement`, with the `admitted` gangs and the reason for each `pending` one, and `rows` with one entry for
-        each gang. `doubts` names the gangs whose start is unknown. For Ray's node types and demand, the result has the
-        autoscaler's decision as `reply`.
+        The prediction.
+
+        - `placement.admitted`: The gangs that start
+        - `placement.pending`: The other gangs, each with the reason why it waits
+        - `rows`: A dictionary for each waiting gang
+        - `doubts`: The gangs for which gangproof cannot tell whether they start
+        - `reply`: The autoscaler's decision, if the input is a Ray cluster
 
     Example:
         >>> placement = gangproof.schedule(gangproof.example("greedy-loses")).placement

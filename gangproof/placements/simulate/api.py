@@ -58,8 +58,9 @@ def simulate_cluster(
 ) -> Simulated:
     """Simulate jobs that arrive, wait, run and finish on a cluster, under one policy.
 
-    Besides the policies of `schedule`, there are textbook ones such as `easy`, and `optimal`, which has the least mean
-    completion time without preemption.
+    You can name any scheduler that `schedule` accepts, such as `"volcano"`, or a textbook policy, such as `"easy"` for
+    EASY backfilling. The policy `"optimal"` finds the schedule with the lowest mean completion time, without preempting
+    any job.
 
     Args:
         cluster: The cluster, as for `compare`, or a trace of jobs. A trace needs `nodes`, unless it states its machine.

@@ -30,8 +30,12 @@ def lint(
         columns: For a table of jobs, which of your columns holds each field, as with ``--column``.
 
     Returns:
-        A result that is true if there are no `findings`. Each finding has its `rule`, the places `where` it is, and a
-        sentence `why` it is a mistake.
+        A result that is true if lint has found no mistake.
+
+        - ``findings``: The mistakes
+        - ``findings[i].rule``: The kind of mistake
+        - ``findings[i].where``: The places at which it occurs
+        - ``findings[i].why``: A sentence that explains it
 
     Example:
         >>> result = gangproof.lint(gangproof.example("stuck-gangs"))

@@ -92,9 +92,12 @@ def explain_pending(
         columns: For a table of jobs, which of your columns holds each field, as with ``--column``.
 
     Returns:
-        A result whose `starting` names the gangs that start now. Each item of `pending` has a `gang`, its `reason`,
-        and the `outlook` and `advice` that say whether waiting helps. If you name a gang, `explanation` has the
-        constraints that block it and the changes that make it fit.
+        A report on the gangs.
+
+        - ``starting``: The names of the gangs that start now
+        - ``pending``: An item for each other gang, with its name as ``gang``, and its ``reason``
+        - ``pending[i].outlook``, ``pending[i].advice``: Whether waiting helps, as a code and in words
+        - ``explanation``: If you named a gang, the constraints that block it, and the changes that make it fit
 
     Example:
         >>> report = gangproof.explain_pending(gangproof.example("stuck-gangs"))

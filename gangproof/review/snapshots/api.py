@@ -65,8 +65,10 @@ def snapshot(
         ray_python: With `ray`, a Python interpreter that has Ray.
 
     Returns:
-        The snapshot. `objects` has the objects of each resource, and `missing` the resources that could not be listed.
-        With `ray`, it is the result of `snapshot_ray`.
+        The snapshot. If you pass `ray`, you get a snapshot of a Ray cluster instead, as from `snapshot_ray`.
+
+        - `objects`: The Kubernetes objects, by API resource, such as pods or nodes
+        - `missing`: The API resources that kubectl could not list
 
     Example:
         >>> gangproof.snapshot("cluster.json", context="production")  # doctest: +SKIP

@@ -77,8 +77,9 @@ def what_if(
 ) -> WhatIf:
     """Predict what happens if you submit a job, patch an object, or add or drain nodes.
 
-    The changes are made in a copy of the input's manifests, and never in a cluster. A table of jobs or a `Cluster` has
-    no manifests, so for those you can only ask when `gangs` start.
+    gangproof makes the changes in a copy of your manifests, and never touches a live cluster. If your input is a table
+    of jobs or a ``Cluster`` object, there are no manifests to change. You can still ask when a waiting gang will start,
+    as with ``gangs=["train"]``.
 
     Args:
         *paths: A snapshot, or files and directories of manifests.
@@ -101,9 +102,12 @@ def what_if(
         system: The scheduler to ask about, such as ``"volcano"``. By default, gangproof infers it from the input.
 
     Returns:
-        A result that is true if the submitted and named gangs start now, nothing gets worse, and there is no eviction
-        loop. `is_acceptable()` returns the same, or None if that is unknown. Each item of `gangs` says whether a gang
-        `starts`, on which `nodes`, and what it `evicts`. `comparison` has the effects on other work.
+        A result that is true if all gangs in the arguments ``submit`` and ``gangs`` start now, nothing gets worse for
+        other work, and no gangs evict each other in a loop. If gangproof cannot tell, the result is false.
+
+        - ``is_acceptable()``: True, False, or None if gangproof cannot tell
+        - ``gangs``: For each gang, whether it ``starts``, on which ``nodes``, and what it ``evicts``
+        - ``comparison``: The effects on other work
 
     Example:
         >>> cluster = gangproof.example("volcano-weights") / "after"

@@ -45,8 +45,9 @@ class ScoredNode:
 def by_score(score: Callable[..., Any]) -> Policy:
     """Make a policy from a function that scores a node for a pod.
 
-    Each pod goes to the node with the highest score among those with room, and the first of equal nodes wins. Gangs
-    start whole, in order of submission, and within their quotas, selectors and required topology.
+    The policy puts each pod on the node to which your function gives the highest score, among the nodes that have room.
+    In a tie, the first node wins. gangproof does the rest: it takes the gangs in order of submission, starts each whole
+    or not at all, and respects quotas, node selectors and required topology.
 
     Args:
         score: A function of `(request, free)`. Both map `"gpu"`, `"cpu"`, `"memory"` and any other resource to an
