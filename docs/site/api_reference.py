@@ -61,16 +61,20 @@ def _section(name: str, function: Function) -> str:
         rows = [f"`{parameter.arg_name}` | {_cell(parameter.description or '')}" for parameter in doc.params]
         parts.append(_table("Parameter | Meaning", rows))
     if doc.returns:
-        # The parser takes whatever stands before a colon for a type, so read the section's own text.
-        parts.append(_paragraph(f"**Returns:** {_returns_text(function)}"))
+        parts += _returns(function)
     parts += [_paragraph(f"**Raises** `{error.type_name}`: {error.description}") for error in doc.raises]
     parts += [f"```pycon\n{example.description}\n```\n" for example in doc.examples]
     return "\n".join(parts)
 
 
-def _returns_text(function: Function) -> str:
+def _returns(function: Function) -> list[str]:
+    """Return the paragraph about the result, and a table of its items of the form "- `attribute`: meaning"."""
+    # The parser takes whatever stands before a colon for a type, so read the section's own text.
     after_title = (inspect.getdoc(function) or "").partition("\nReturns:\n")[2]
-    return re.split(r"\n(?=\S)", after_title)[0]
+    text, *items = re.split(r"\n\s+- ", re.split(r"\n(?=\S)", after_title)[0])
+    paragraph = _paragraph(f"**Returns:** {text}")
+    rows = [_cell(item).replace(": ", " | ", 1) for item in items]
+    return [paragraph, _table("In the result | Meaning", rows)] if rows else [paragraph]
 
 
 def _signature(function: Function) -> str:
