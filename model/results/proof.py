@@ -91,6 +91,10 @@ class Searched:
     """For any size, the searches at other parameters that followed a failed induction."""
     violated_beside: tuple[Claimed, ...] = ()
     """For any size, the violations of unselected properties that a search came across."""
+    starved: tuple[Mapping[str, Any], ...] = ()
+    """For any size, the drawn parameters at which a run gets stuck, and some action can never happen."""
+    sound: tuple[Mapping[str, Any], ...] = ()
+    """For any size, the drawn parameters at which every action happens, and no fault was found."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -177,7 +177,9 @@ def _exclusion(request: Request, proof: Proof) -> Exclusion | None:
     counts = {name for names in proof.any_size.sorts.values() for name in names} if proof.any_size else set()
     given = dict(sorted(given.items(), key=lambda parameter: parameter[0] in counts))
     instance = request.family.instance or request.instance
-    return exclusion_of(instance, violation.missing_actions, zeros, [{**given, **search.parameters}], [given])
+    to_exclude = [{**given, **point} for point in (search.parameters, *proof.searched.starved)]
+    to_keep = [given, *({**given, **point} for point in proof.searched.sound)]
+    return exclusion_of(instance, violation.missing_actions, zeros, to_exclude, to_keep)
 
 
 def _unanswered(machine: Machine, proof: Proof) -> tuple[str, ...]:
