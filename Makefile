@@ -128,7 +128,8 @@ build/release/%.passed:
 	@mkdir -p $(@D) && touch $@
 
 part-%: $(READY) $(TLC_JAR) peer-ray
-	TLC_JAR=$(TLC_JAR) GANGPROOF_PEERS=required $(PYTEST) --suite quick --suite extended --suite slow --part $*/8 --timeout=3600
+	TLC_JAR=$(TLC_JAR) GANGPROOF_PEERS=required GANGPROOF_BROWSER=required \
+		$(PYTEST) --suite quick --suite extended --suite slow --part $*/8 --timeout=3600
 
 coverage: $(READY)
 	$(PYTEST) --suite quick --suite extended --suite slow --timeout=3600 --cov --cov-report=term

@@ -3,6 +3,7 @@
 from collections import Counter, defaultdict
 from dataclasses import replace
 
+import pytest
 from hypothesis import given, settings
 from ortools.sat.python import cp_model
 
@@ -58,6 +59,7 @@ def weight_of(cluster, placement):
     return sum(gang.weight for gang in cluster.applications if gang.name in placement.admitted)
 
 
+@pytest.mark.extended
 def test_no_scheduler_beats_the_optimum():
     seen = Counter()
 
@@ -93,6 +95,7 @@ def test_no_scheduler_beats_the_optimum():
         assert seen[policy, "is optimal"] > 0
 
 
+@pytest.mark.slow
 @settings(max_examples=example_count(30))
 @given(contended_clusters())
 def test_each_gang_fits_alone_but_not_all_fit_together(cluster):

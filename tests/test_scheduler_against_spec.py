@@ -94,6 +94,7 @@ class StartsNothing(Greedy):
         return False
 
 
+@pytest.mark.extended
 @settings(max_examples=example_count(10))
 @given(clusters())
 def test_the_spec_holds_and_the_scheduler_follows_it(cluster):
@@ -101,6 +102,7 @@ def test_the_spec_holds_and_the_scheduler_follows_it(cluster):
     assert_conforms("reservation", Greedy, inputs=200, **cluster)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("scheduler", "outcome"),
     [(ForgetsOtherGangs, "violated"), (DrainsBusyInstances, "violated"), (StartsNothing, "vacuous")],

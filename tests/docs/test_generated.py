@@ -11,6 +11,7 @@ def text_of(path):
     return (ROOT / "specs" / path).read_text(encoding="utf-8")
 
 
+@pytest.mark.extended
 def test_a_row_of_sizes_is_filled_in():
     header, default, *_ = text_of("gang/sizes.csv").splitlines(keepends=True)
     large = "apps=9,5000,1,1,holds,yes\n"

@@ -8,8 +8,13 @@ from tests.helpers.docs.console_blocks import ROOT, Command, blocks, run, steady
 from tests.helpers.docs.pictures import PICTURES, drawn
 
 OWN_TESTS = {"simulation.md"}
+# Each of these takes more than about five CPU seconds, so only the slow suite runs them.
+COSTLY = {
+    *("changing-a-spec", "ci", "comparing", "designs", "exports", "fixes", "from-spec-to-code", "greedy-and-optimal"),
+    *("proving", "review-a-design", "reviewing", "verify-invariants"),
+}
 PAGES = [
-    pytest.param(page, id=page.relative_to(ROOT).as_posix())
+    pytest.param(page, id=page.relative_to(ROOT).as_posix(), marks=[pytest.mark.slow] * (page.stem in COSTLY))
     for page in [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
     if page.name not in OWN_TESTS and "```console" in page.read_text(encoding="utf-8")
 ]

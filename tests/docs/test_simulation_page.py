@@ -13,6 +13,7 @@ PAGE = (ROOT / "docs" / "placements" / "simulation.md").read_text(encoding="utf-
 TRACES = (ROOT / "docs" / "reference" / "tables.md").read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 def test_every_command_prints_what_the_page_shows() -> None:
     steps = blocks(PAGE)
     commands = [step for step in steps if isinstance(step, Command)]

@@ -102,7 +102,7 @@ def run_review(text: str, folder: Path) -> dict[str, Any]:
         return runpy.run_path(str(folder / "review.py"))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_cells_of_the_review_support_its_text(steps: dict[str, list[Command | File]], tmp_path) -> None:
     second_flaw = "\nflawed = gangproof.check(proposal, only=['quota_never_exceeded'], **ranges)\n"
     cells = run_review(review_of(steps) + second_flaw, tmp_path)
@@ -116,7 +116,7 @@ def test_the_cells_of_the_review_support_its_text(steps: dict[str, list[Command 
     assert "VIOLATED: quota_never_exceeded" in str(cells["flawed"])
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("right", "wrong"),
     [

@@ -35,7 +35,7 @@ def test_a_search_without_memory_is_unknown(tmp_path: Path, script: str) -> None
     assert "memory" in json.loads(out)["budget"]
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "command", ["conform gang big.json --format=jsonl", "check big.py", "replay gang --trace=big.json"]
 )
@@ -46,7 +46,7 @@ def test_other_work_without_memory_says_so(tmp_path: Path, command: str) -> None
     assert (status in (2, 3), err.count("\n")) == (True, 1), err
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "command",
     [
@@ -119,6 +119,7 @@ def test_no_fonts_and_an_ascii_locale(folder: Path) -> None:
     assert "sans-serif" in page
 
 
+@pytest.mark.slow
 def test_a_terminal_that_lacks_a_character(tmp_path: Path) -> None:
     (tmp_path / "log").write_text('{"action": "submit", "args": {"a": "作业😀"}}', encoding="utf-8")
     command = "PYTHONIOENCODING=latin-1 $GP conform gang log"

@@ -47,6 +47,7 @@ def test_each_row_of_the_readme(assignment: str, violated: str | None) -> None:
     assert row.startswith(f"VIOLATED `{violated}`" if violated else "HOLDS")
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("assignment", ROWS)
 def test_the_interpreter_agrees(assignment: str) -> None:
     golden, found = explore_slowly(machine(assignment)), verdict(assignment)
@@ -89,6 +90,7 @@ MUTANTS = [
 ]
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(("edit", "broken"), MUTANTS)
 def test_mutants_are_found(edit: object, broken: str) -> None:
     answer = explore(mutated(machine, edit))  # type: ignore[arg-type]

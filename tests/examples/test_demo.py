@@ -10,7 +10,7 @@ from gangproof.cli import run
 from tests.helpers.paths import ROOT
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_each_result_fits_a_screen_and_the_named_pages_have_pictures(tmp_path):
     done = subprocess.run([sys.executable, ROOT / "examples/demo.py"], cwd=tmp_path, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr

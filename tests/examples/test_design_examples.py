@@ -43,7 +43,7 @@ def test_the_predicate_cache_blocks_only_the_gang_with_one_role(answer, tmp_path
     assert sorted(uncached["admitted"]) == ["ml/one-role", "ml/two-roles"]
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("name", ["reservation", *(f"{name}:design" for name in SOURCE_DESIGNS)])
 def test_a_copied_design_is_the_bundled_one(name, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
@@ -53,7 +53,7 @@ def test_a_copied_design_is_the_bundled_one(name, tmp_path, monkeypatch):
     assert run(["example", name]) == 2
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_copied_tests_notice_a_wrong_design_and_a_wrong_scheduler(tmp_path, monkeypatch):
     folder = gangproof.example("reservation", tmp_path / "copy")
     design = folder / "design.py"

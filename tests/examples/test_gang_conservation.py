@@ -13,6 +13,7 @@ SPEC = f"{ROOT}/examples/gang-conservation/conservation.py:conserved"
 LAWS = ("members_are_conserved", "nothing_leaks")
 
 
+@pytest.mark.extended(only=["--any-size"])
 @pytest.mark.no_cover
 @pytest.mark.parametrize("extent", ["--any", "--any-size"])
 def test_conservation_holds_for_any_size(extent: str, capsys: pytest.CaptureFixture[str]) -> None:

@@ -20,7 +20,7 @@ def test_the_repair_holds_under_any_tree(capsys: pytest.CaptureFixture[str]) -> 
     assert all(answer["any_size"]["sorts"].values())
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_gang_starves_without_the_repair(capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["check", SPEC, "reserves=false", "--only", "quota_starves_no_gang", "--json"]) == 1
     assert json.loads(capsys.readouterr().out)["trace_property"] == "quota_starves_no_gang"

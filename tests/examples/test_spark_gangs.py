@@ -87,7 +87,7 @@ def test_verification_finds_the_cause(cluster: Cluster) -> None:
     assert {reason.details["queue"] for reason in deadlock.violations[0].reasons.values()} == {"root.spark"}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_reserving_for_started_gangs_starves_none() -> None:
     sizes = {"apps": 3, "size": (3, 4, 2), "capacity": 3, "quota": 5}
     verdict = explore(yunikorn_design(**sizes, queues=Queues.TWO_LEAVES, gate=Gate.RESERVES))

@@ -55,6 +55,7 @@ def test_markers_make_a_test_for_each_size_and_mutant(tmp_path: Path) -> None:
     assert "test_holds: gangproof_spec: there is no parameter 'job'" in output
 
 
+@pytest.mark.extended
 def test_loading_the_plugin_loads_no_engine() -> None:
     code = "import sys, gangproof.pytest_plugin; sys.exit(len({'model', 'numpy', 'hypothesis'} & set(sys.modules)))"
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0

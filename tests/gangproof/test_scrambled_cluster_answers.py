@@ -41,7 +41,7 @@ def test_two_modules_do_not_agree_on_a_sentence_or_on_a_part_of_it() -> None:
     assert unscrambled(one) == sentence
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_scrambled_sentences_change_no_answer(tmp_path) -> None:
     (tmp_path / "examples").symlink_to(ROOT / "examples")
     (tmp_path / "other-scheduler.json").write_text(json.dumps(WAITING_POD))

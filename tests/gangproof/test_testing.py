@@ -56,6 +56,7 @@ def test_a_spec_that_holds(toy: str) -> None:
     assert assert_holds(toy, jobs=3).coverage.distinct_states == 4
 
 
+@pytest.mark.extended
 def test_a_violation_is_reported_with_its_trace(toy: str) -> None:
     with pytest.raises(AssertionError, match=r"(?s)slots_suffice violated: .*start\(job1\)"):
         assert_holds(toy, leak=True)

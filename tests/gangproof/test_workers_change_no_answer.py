@@ -84,6 +84,7 @@ def written(folder, **texts):
     return [str(folder / f"{name}.py") for name in texts]
 
 
+@pytest.mark.extended(only=["wrong"])
 @pytest.mark.parametrize(("text", "status"), [(RIGHT, 0), (WRONG, 1)], ids=["right", "wrong"])
 def test_the_draws_of_a_spec_in_a_notebook(text, status):
     with kernel() as notebook:

@@ -16,7 +16,7 @@ def assign(items: list[pytest.Item], *, full_samples: bool) -> dict[pytest.Item,
     """Return the suite of each test. A test that the mark `subset` leaves out has none."""
     suites = {item: next(filter(item.get_closest_marker, MARKED), "quick") for item in items}
     for cases in _by_function(suites, "extended"):
-        suites.update(dict.fromkeys(_beyond_cases(cases), "slow"))
+        suites.update(dict.fromkeys(set(cases) - _kept(cases), "slow"))
     if not full_samples:
         for cases in _by_function(suites, "slow"):
             for case in _beyond_subset(cases):
@@ -32,11 +32,16 @@ def _by_function(suites: dict[pytest.Item, str], suite: str) -> list[list[pytest
     return list(cases.values())
 
 
-def _beyond_cases(cases: list[pytest.Item]) -> list[pytest.Item]:
-    """`extended(cases=3)` keeps evenly spaced cases, such as numbers 0, 3 and 6 of ten. Return the others."""
-    count = cases[0].get_closest_marker("extended").kwargs.get("cases", len(cases))
-    kept = {step * len(cases) // count for step in range(count)}
-    return [case for number, case in enumerate(cases) if number not in kept]
+def _kept(cases: list[pytest.Item]) -> set[pytest.Item]:
+    """The cases of one function that stay in the extended suite.
+
+    `extended(cases=3)` keeps evenly spaced cases, such as numbers 0, 3 and 6 of ten. `extended(only=["kueue"])` keeps
+    those whose ID contains one of the texts. If no ID does, all stay, so that renaming a case cannot drop the function.
+    """
+    options = cases[0].get_closest_marker("extended").kwargs
+    named = {case for case in cases for text in options.get("only", ()) if text in case.nodeid.partition("[")[2]}
+    count = options.get("cases", len(cases))
+    return named or {cases[step * len(cases) // count] for step in range(count)}
 
 
 def _beyond_subset(cases: list[pytest.Item]) -> list[pytest.Item]:

@@ -255,6 +255,7 @@ def test_a_small_review_loads_no_solver_and_no_other_scheduler(tmp_path: Path) -
     assert {"ortools", "numba", "reference.simulation", *others} & set(loaded) == set()
 
 
+@pytest.mark.extended
 def test_importing_the_small_packages_pulls_in_no_engine() -> None:
     """`reference` is plain Python: importing it must not load a compiler or a solver."""
     script = (

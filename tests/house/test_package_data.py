@@ -2,10 +2,13 @@
 
 import tomllib
 
+import pytest
+
 from tests.helpers.house.sources import PACKAGES
 from tests.helpers.paths import ROOT
 
 
+@pytest.mark.extended
 def test_what_is_read_at_run_time_is_package_data() -> None:
     patterns = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["setuptools"]["package-data"]["*"]
     files = [path for name in PACKAGES for path in (ROOT / name).rglob("*")]

@@ -43,6 +43,14 @@ def test_ci_runs_some_cases_of_each_function_and_a_release_the_rest():
     assert list(suites.values()).count("slow") == 7
 
 
+@pytest.mark.parametrize(("only", "expected"), [(["1", "3"], [1, 3]), (["test_a"], [0, 1, 2, 3])])
+def test_ci_runs_the_named_cases_or_all_if_none_has_the_name(only, expected):
+    items = cases("test_a", 4, mark.extended(only=only))
+    suites = assign(items, full_samples=False)
+    assert [number for number, item in enumerate(items) if suites[item] == "extended"] == expected
+    assert len(suites) == 4
+
+
 def test_a_subset_keeps_the_cheap_cases_and_the_same_slow_ones_in_any_order():
     cheap = Item("test_a[cheap]", mark.subset(3))
     items = [cheap, *cases("test_a", 45, mark.subset(3), mark.slow), *cases("test_b", 5, mark.slow)]

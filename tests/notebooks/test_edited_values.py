@@ -37,6 +37,7 @@ def cells_with(value, derived, limit):
     }
 
 
+@pytest.mark.extended(cases=4)
 @pytest.mark.parametrize(
     ("value", "derived", "limit"),
     [

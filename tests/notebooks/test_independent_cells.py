@@ -114,7 +114,7 @@ def test_any_order_of_specs_gives_the_verdicts_of_fresh_processes(tmp_path):
             assert in_a_kernel(manager, [SESSIONS[i] for i in order]) == [expected[i] for i in order]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_trial_and_error_leaves_no_warning_behind():
     with kernel() as manager:
         found = in_a_kernel(manager, SESSIONS[-11:])

@@ -101,16 +101,9 @@ def shared_kernel():
         yield manager
 
 
-# Together these take another 80 CPU seconds, so only the slow suite runs them.
-COSTLY = {"ray_autoscaler", "ray_idle_workers", "volcano_gang_eviction", "why_fair_is_rejected"}
-
-
 @pytest.mark.notebook
-@pytest.mark.parametrize(
-    "path",
-    [pytest.param(path, marks=pytest.mark.slow if path.stem in COSTLY else pytest.mark.extended) for path in NOTEBOOKS],
-    ids=lambda path: path.stem,
-)
+@pytest.mark.extended(only=["write_a_spec"])
+@pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
 def test_notebook_shows_what_is_stored(path: Path, shared_kernel) -> None:
     stored = nbformat.read(path, as_version=4)
     nbformat.validate(stored)

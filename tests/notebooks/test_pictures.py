@@ -130,6 +130,7 @@ def test_a_picture_has_two_parameters():
         slots().picture(lambda s: None)
 
 
+@pytest.mark.slow
 def test_a_long_run_of_a_large_cluster_is_a_short_strip():
     run = gangproof.run(slots(most=80, jobs=40))
     for step in range(80):

@@ -35,6 +35,7 @@ def displayed(client, code, on_display=lambda data: None):
     return client.execute_interactive(code, output_hook=note, timeout=200)["content"], shown
 
 
+@pytest.mark.slow
 def test_the_bar_counts_states_and_is_empty_at_the_end(running):
     reply, shown = displayed(running[1], f"_ = {CHECK.format('time_limit=1')}")
     assert reply["status"] == "ok"
@@ -42,13 +43,14 @@ def test_the_bar_counts_states_and_is_empty_at_the_end(running):
     assert shown[-1] == {}
 
 
+@pytest.mark.slow
 def test_a_function_without_a_count_shows_its_time(running):
     _, shown = displayed(running[1], "_ = gangproof.compare('../examples/spark-gangs')")
     assert shown[0]["text/plain"].startswith("compare")
     assert shown[-1] == {}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_verdict_stays_while_the_proof_goes_on(running):
     code = "_ = gangproof.prove('reservation', any_size=True, only='no_instance_overfull,no_partial_gang_runs')"
     _, shown = displayed(running[1], code)

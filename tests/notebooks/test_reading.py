@@ -131,6 +131,7 @@ def test_printed_results_have_short_lines_and_the_steps(unlimited):
     assert len(repr([verdict])) < 300
 
 
+@pytest.mark.slow
 def test_the_view_of_a_proof_for_any_size_says_what_is_open_and_what_is_fixed():
     proof = gangproof.prove("gang", any_size=True, only=["quota_never_exceeded"], quota=2)
     html = proof._repr_html_()

@@ -81,7 +81,7 @@ def test_print_gives_the_text_of_the_command(command, capsys):
     assert seconds.sub("", capsys.readouterr().out) == seconds.sub("", expected)
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["check", "prove", "simulate"])
 def test_print_gives_the_text_of_the_command_without_the_machine(command, capsys):
     options = {} if command == "simulate" else {"only": "no_starving_gangs"}

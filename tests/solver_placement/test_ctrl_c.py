@@ -33,7 +33,7 @@ except KeyboardInterrupt:
 """
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_ctrl_c_is_neither_swallowed_nor_deadly() -> None:
     done = subprocess.run([sys.executable, "-c", SCRIPT], capture_output=True, text=True, timeout=120, check=False)
     assert (done.returncode, done.stdout.split()) == (0, ["during", "after"])

@@ -84,7 +84,7 @@ def test_the_three_searches_for_an_arrangement_agree() -> None:
     assert min(seen[True], seen[False]) > 50
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_steps_end_an_exact_model_whatever_the_clock() -> None:
     def attempt() -> object:
         model = NodeModel(reduce_cluster(inputs().mixed(400, 80, 20)(Path(), 4)))

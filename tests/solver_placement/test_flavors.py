@@ -55,9 +55,9 @@ def pods(placement: Placement) -> int:
     return sum(each.count for each in placement.assignments)
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=4)
 @pytest.mark.parametrize("seed", seeds(8, 60))
-@pytest.mark.subset(12)
+@pytest.mark.subset(16)
 def test_the_optimum_and_the_explanation_match_brute_force(seed: int) -> None:
     cluster = tiny(Random(seed))
     weights = {app.name: app.weight for app in cluster.applications}
@@ -74,9 +74,9 @@ def test_the_optimum_and_the_explanation_match_brute_force(seed: int) -> None:
     assert fitting == {name for each in every for name in each.admitted}
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize("seed", seeds(8, 100))
-@pytest.mark.subset(20)
+@pytest.mark.subset(25)
 def test_random_clusters_are_compared_and_explained_with_their_flavors(seed: int) -> None:
     predicted = predict(random_cluster(Random(seed)))
     cluster = predicted.cluster

@@ -116,6 +116,7 @@ def test_fgd_keeps_whole_what_others_break() -> None:
     assert place_gangs(cluster, GpuRule.BEST_FIT).admitted == ("a0",)
 
 
+@pytest.mark.extended
 @settings(max_examples=example_count(25))
 @given(clusters(max_nodes=4, max_apps=3))
 def test_compaction_is_the_shortest_beginning(cluster: Cluster) -> None:

@@ -155,6 +155,7 @@ def test_one_byte_decides_whether_jobs_share_a_node(excess, days):
     assert best.mean_bound == best.mean_completion == (2 + days) * DAY_MS // 3 + 1
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("objectives", [(), ("fairness",)], ids=str)
 def test_petabytes_of_disks_are_not_refused(objectives):
     nodes = tuple(Node(f"n{number}", Resources({DISK: 7558325633517})) for number in range(2000))

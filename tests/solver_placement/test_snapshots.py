@@ -118,6 +118,7 @@ def four_gpus(*apps: Application, running: tuple[RunningPod, ...] = (), limit: i
     return Cluster((Node("n", Resources(gpu=4000, vcore=8000)),), queues, apps, running)
 
 
+@pytest.mark.extended
 def test_priorities_come_first_unless_other_objectives_are_named() -> None:
     cluster = four_gpus(gang("urgent", 4, priority=1000), gang("a", 1), gang("b", 1))
     assert compare_policies(cluster, ["kubernetes"]).comparison.policies[0].gap == 0

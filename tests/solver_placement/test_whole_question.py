@@ -141,6 +141,7 @@ def test_shares_of_two_devices_do_not_add_up(shares: tuple[int, ...], fits: int,
     assert (answer.objective.weight, answer.bound) == (fits, fits)
 
 
+@pytest.mark.extended
 @given(st.lists(st.integers(1, 10), max_size=6), st.integers(0, 3))
 def test_an_arrangement_is_found_if_there_is_one(shares: list[int], devices: int) -> None:
     ways = itertools.product(range(devices), repeat=len(shares))
@@ -189,6 +190,7 @@ def test_a_gang_that_fits_no_domain_gets_that_reason() -> None:
     assert (answer.bound, dict(answer.placement.pending)) == (0, {"wide": reason})
 
 
+@pytest.mark.extended
 def test_a_gang_with_too_many_ways_is_rejected() -> None:
     groups = tuple(TaskGroup(f"g{i}", 0, Resources(vcore=i + 1), size=9) for i in range(9))
     app = Application("free", "root", groups, min_members=40)

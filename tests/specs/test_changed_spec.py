@@ -117,6 +117,7 @@ def test_the_format_of_the_carried_machine():
     assert resumed.coverage.distinct_states == 84
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("spec", [unchanged, with_guard])
 def test_a_sweep(spec, release):
     def sweep(function, grid):

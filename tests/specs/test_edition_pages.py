@@ -13,11 +13,8 @@ from tests.helpers.specs.edition_pages import SCOPES, page, written
 pytestmark = pytest.mark.no_cover
 
 
-@pytest.mark.extended(cases=1)
-@pytest.mark.parametrize(
-    "spec",
-    [pytest.param(spec, marks=pytest.mark.slow) if spec in ("yunikorn", "ray", "volcano") else spec for spec in SCOPES],
-)
+@pytest.mark.slow
+@pytest.mark.parametrize("spec", SCOPES)
 def test_the_editions_page_is_current(spec: str) -> None:
     """Written anew by ``make generated``."""
     assert page(spec).read_text(encoding="utf-8") == written(spec)

@@ -43,7 +43,7 @@ def test_all_sizes_have_the_same_parts(design):
         assert parts(f"{design} {sizes}") == usual
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "base", "guards", "equivalent"),
     [
@@ -97,6 +97,7 @@ def test_a_variation_takes_the_steps_of_equivalent_parameters(spec, base, guards
     assert steps(new) == steps(load(spec, equivalent))
 
 
+@pytest.mark.slow
 def test_a_variation_reaches_an_action_that_its_base_does_not():
     new = gangproof.vary("yunikorn", nodes=3, capacity=1, size=2, quota=2, gate="none")
     s = new.state
@@ -126,6 +127,7 @@ def test_a_variation_that_outgrows_a_range_does_not_hold():
     assert "values_in_range" in violated(explore(new))
 
 
+@pytest.mark.slow
 def test_a_released_variation_may_still_name_a_variable_waiting():
     new = gangproof.vary("kubernetes", pods=2, nodes=2, misfits=0)
     new.scalar("waiting", bool, init=False)

@@ -52,14 +52,14 @@ def test_every_page_has_what_a_maintainer_needs() -> None:
     assert [name for name in PAGES if name not in RAY and not has_run.search(text(name))] == []
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", one_in(8, (name for name in PAGES if SHOWN.search(text(name)))))
 def test_the_command_of_a_page_finds_the_violation(name: str) -> None:
     spec, parameters, violated = SHOWN.findall(text(name))[0]
     assert explore(load_spec(spec, parameters.split()))[violated].outcome is Outcome.VIOLATED
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_an_ask_after_the_timeout_runs_while_its_application_resumes() -> None:
     log = PAGES["runs_while_it_resumes"].with_suffix(".jsonl")
     found = gangproof.conform("yunikorn", log, edition="current", groups=2, preemptions=1)

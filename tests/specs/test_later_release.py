@@ -67,6 +67,7 @@ def later(tmp_path_factory):
     return root
 
 
+@pytest.mark.slow
 def test_files_of_the_present_release(later, tmp_path):
     stored = answers(ROOT, tmp_path, "store")
     assert answers(later, tmp_path, "open") == stored

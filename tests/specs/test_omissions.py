@@ -28,6 +28,7 @@ def assert_misses(spec, action, **parameters):
     assert action in failure.message
 
 
+@pytest.mark.extended(only=["allocate_placeholder"])
 @pytest.mark.parametrize(
     ("omitted", "action"),
     [
@@ -85,6 +86,7 @@ def test_given_parameters_are_the_only_scope():
     assert scopes_of(Instance.parse("volcano", ["jobs=2"]), {})[1] == []
 
 
+@pytest.mark.slow
 def test_a_failure_in_a_further_scope_is_replayed_by_the_same_command(monkeypatch, tmp_path):
     """With the default sizes, a job fails at its first task, so there is nothing to discard."""
     saved = tmp_path / "run.json"
@@ -136,7 +138,7 @@ INSTALLING = [LOOP, ("submit_job",), LOOP, ("launch_instance", "instance1"), LOO
 DRAINING = [*INSTALLING, *((action, "instance1") for action in ("start_ray", "place_job", "finish_job")), LOOP]
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("subscriber", "inputs"),
     [

@@ -170,6 +170,7 @@ def test_unequal_sizes_tell_the_two_readings_of_y9_apart():
     covered(machine(size=size), YuniKornDriver, 300)
 
 
+@pytest.mark.slow
 def test_a_kueue_queue_of_weight_zero_that_does_not_borrow_has_no_share():
     workloads = {"queue": (2, 2, 1, 0, 0), "size": (1, 2, 1, 3, 1), "priority": (1, 0, 0, 0, 0)}
     machine = gangproof.machine("kueue", nominal=(2, 4, 0), weight=(0, 1, 3), strategy="final", **workloads)
@@ -191,7 +192,7 @@ def test_a_fault_of_kueue_is_found(monkeypatch):
     assert "took preempt" in fuzz(machine, KueueDriver, 3000).failure.message
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("spec", DRIVERS)
 def test_users_can_run_each_reference_driver(spec):
     violated = [result.name for result in gangproof.check(spec).properties if result.outcome.value == "violated"]
@@ -242,6 +243,7 @@ REFUSED_AND_GONE = [
 ]  # fmt: skip
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("errors", [False, True])
 def test_an_input_that_makes_rays_loop_fail_is_sent_only_if_the_spec_has_errors(errors, tmp_path):
     saved = tmp_path / "run.json"

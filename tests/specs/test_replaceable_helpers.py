@@ -26,7 +26,7 @@ def called(_, function):
     return function()
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("obtain", [loaded, looked_up, called])
 @pytest.mark.parametrize(
     ("name", "helper"), [("volcano_reclaim", "is_ready"), ("yunikorn", "has_room"), ("predicate_cache", "is_whole")]

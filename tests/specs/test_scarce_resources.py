@@ -185,7 +185,7 @@ def only_the_speed_holds_back_a_launch(s):
     return a_launch_exceeds(s, concurrency=False, speed=True)
 
 
-@pytest.mark.extended(cases=2)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(("design", "scope", "condition"), SHORTAGES)
 def test_a_scope_reaches_the_shortage(design, scope, condition):
     (sizes,) = (declared.parameters for declared in design().scopes if declared.name == scope)

@@ -359,7 +359,7 @@ PROTECTIONS = {
 }
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("protected", PROTECTIONS)
 def test_another_plugin_that_protects_victims_is_no_slip(protected):
     (sizes,) = (declared.parameters for declared in volcano().scopes if declared.name == "large_gangs")

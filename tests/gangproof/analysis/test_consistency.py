@@ -150,6 +150,7 @@ def test_one_run_doubts_what_depends_on_later_executors(system, seed, doubts):
     assert gangproof.schedule(snapshot(system, Random(seed).choice, operators=True)).doubts.keys() == doubts
 
 
+@pytest.mark.extended
 def test_a_time_limit_is_reported_as_one():
     cluster = snapshot("volcano", Random(293).choice)
     found = gangproof.explain_pending(cluster, time_limit=1e-9).pending
@@ -197,6 +198,7 @@ def test_the_answers_agree_on_many_clusters(tmp_path_factory, system, seed, oper
     check(system, seed, operators, tmp_path_factory.mktemp("cluster"), evicts)
 
 
+@pytest.mark.extended
 @settings(max_examples=example_count(20), deadline=None)
 @given(seed=st.integers(0, 10**6))
 def test_the_answers_about_ray_agree(seed):

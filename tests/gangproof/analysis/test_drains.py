@@ -31,7 +31,7 @@ def after_drain(cluster, seconds=600):
     )
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["kubernetes"])
 @pytest.mark.parametrize("seeds", [20, pytest.param(120, marks=[pytest.mark.slow, pytest.mark.subset(0)])])
 @pytest.mark.parametrize("system", ["yunikorn", "volcano", "kueue", "kubernetes"])
 def test_no_order_contradicts_an_outlook(system, seeds):

@@ -54,6 +54,7 @@ def test_only_quota_above_the_nodes_is_reported():
     assert [len(list(unbacked_quotas(run(*queue("q", {"a": 8, "b": n})).cluster))) for n in (4, 5)] == [0, 1]
 
 
+@pytest.mark.extended
 def test_a_timeout_frees_the_quota_of_a_job_that_cannot_start():
     objects = [*queue("q", {"b": 5}), waiting("v", 5, 1), waiting("w", 1)]
     assert {name: each.outlook.value for name, each in answers(*objects)[1].items()} == {"v": "never", "w": "stuck"}
@@ -198,6 +199,7 @@ def test_a_gang_outside_kueue_does_not_block_admission():
     assert run(*queue("q", {"a": 4}), *stuck, waiting("w", 1), **BLOCKING).placement.admitted == ("default/w",)
 
 
+@pytest.mark.extended
 def test_a_maximum_execution_time_frees_the_quota_of_a_job_that_cannot_start():
     large = indexed("i", 5)
     large["metadata"]["labels"]["kueue.x-k8s.io/max-exec-time-seconds"] = "600"

@@ -59,6 +59,7 @@ def test_a_gang_may_evict_a_service_only_while_other_work_keeps_its_queue_above_
     assert answer(with_pods(found, {"g1": [0], "g2": [1], "g3": [2]}, "g1"), "g0").depends_on_order
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("order", list(itertools.permutations([1, 2, 3, 4]))[::7])
 def test_the_listed_order_of_gangs_of_one_second_does_not_matter(order):
     found = cluster("yunikorn", [10], gang(1, 3), gang(1, 6), gang(1, 5), gang(1, 2), gang(1, 10))

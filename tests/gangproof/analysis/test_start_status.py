@@ -58,6 +58,7 @@ def test_any_replicas_of_a_service_make_its_minimum(tmp_path):
     )
 
 
+@pytest.mark.extended
 def test_a_gang_that_starts_in_the_likeliest_order_is_not_blocked(tmp_path):
     gangs = [yunikorn_pod("batch", members=4), yunikorn_pod("first", members=4, priority=100)]
     for gang in gangs:  # the shim submits the gangs of one second in any order

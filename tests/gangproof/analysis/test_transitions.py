@@ -35,6 +35,7 @@ def test_a_new_field_is_part_of_the_key(kind):
     assert new.key == replace(new).key != replace(new, more=1).key
 
 
+@pytest.mark.extended
 def test_a_gang_that_fails_at_its_seventh_eviction_is_in_no_endless_loop():
     found = snapshot("volcano", Random(5394).choice)
     limited = Controller(losses=LossRules(on_pod_loss=PodLoss.ABORT, loss_rule="backoffLimit", tolerated_losses=6))
@@ -115,6 +116,7 @@ def test_the_last_pod_of_a_group_needs_others_that_still_run(system, outlook):
     assert [each.outlook for each in diagnose(found, system)] == [outlook]
 
 
+@pytest.mark.extended
 def test_volcano_may_evict_on_either_of_two_equal_nodes():
     """One node has a single pod, and the other a pod of a gang."""
     gangs = [gang(1, 2), gang(2, 2), gang(1, 2, priority=9)]
@@ -142,6 +144,7 @@ def test_a_job_whose_operator_misses_an_eviction_runs_on_with_a_part(system, may
     assert verify(found, questions=[Question.BELOW_MINIMUM]).results[0].verdict is verdict
 
 
+@pytest.mark.extended
 def test_a_service_can_take_the_room_that_two_ending_gangs_free_together():
     """The older gang fits as soon as either has ended. The service fits once each has lost two pods of three."""
     gangs = [gang(3), gang(3), gang(1, 3), gang(4)]
@@ -197,6 +200,7 @@ def test_a_deadlock_stays_stuck_beside_any_amount_of_other_work(others):
     assert [(each.outlook, each.is_sampled) for each in pending] == [(Outlook.STUCK, False)] * 2
 
 
+@pytest.mark.extended
 def test_a_controller_reacts_to_a_pod_that_volcano_binds_and_evicts_in_one_cycle():
     found = snapshot("volcano", Random(6255).choice)
     fragile = Controller(losses=LossRules(on_pod_loss=PodLoss.ABORT, loss_rule="backoffLimit"))
@@ -240,7 +244,7 @@ def test_an_eviction_loop_through_a_resource_quota_does_not_hang():
     assert "preemption loop" in [each.subject for each in analysis.caveats]
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["yunikorn"])
 @pytest.mark.parametrize(("system", "seed"), [("kubernetes", 5), ("yunikorn", 6)])
 def test_the_order_of_questions_changes_no_verdict_and_no_caveat(system, seed):
     found, unknown = (

@@ -197,6 +197,7 @@ def test_a_caveat_names_a_victim_that_needs_all_its_pods_but_declares_no_minimum
     assert "no minimum" in {each.subject for each in result.caveats}
 
 
+@pytest.mark.extended
 def test_a_gang_starts_if_another_one_evicts_what_blocks_it() -> None:
     gangs = [gang(1, 3, priority=5), gang(2, 4, priority=9), gang(2, 4)]
     found = with_pods(cluster("kubernetes", [4, 4, 3], *gangs), {"g0": [0]}, "g0")
@@ -304,6 +305,7 @@ def test_a_snapshot_that_is_deadlocked_already() -> None:
     assert (violation.in_snapshot, len(violation.reasons)) == (True, 2)
 
 
+@pytest.mark.extended
 def test_one_application_at_a_time_rules_out_deadlock_and_preemption() -> None:
     found = load(EXAMPLES / "spark-gangs").cluster
     root = replace(found.queues.root, max_applications=1)

@@ -40,7 +40,7 @@ def shell(command: str) -> int:
     return subprocess.run(["bash", "-c", command.replace("GP", python)], check=False, capture_output=True).returncode
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_reader_that_goes_away_does_not_look_like_a_verdict() -> None:
     # 0 if everything was written before the reader left
     assert shell("GP example | true; exit ${PIPESTATUS[0]}") in (0, 141)

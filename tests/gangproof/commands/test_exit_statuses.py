@@ -182,7 +182,7 @@ def test_output_that_is_not_buffered_is_whole_or_an_error(tmp_path: Path) -> Non
     assert "the output cannot be written" in done.stderr
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_every_schema_is_a_schema() -> None:
     schemas = [f for f in (files("gangproof") / "schemas").iterdir() if f.name.endswith(".json")]
     assert {f.name.removesuffix(".json") for f in schemas} >= {
@@ -223,6 +223,7 @@ def test_compare_the_example(capsys: pytest.CaptureFixture[str]) -> None:
     assert parsed["witness"] is not None
 
 
+@pytest.mark.extended
 def test_placements_as_text_fit_80_columns(capsys: pytest.CaptureFixture[str]) -> None:
     for command in ("schedule", "place", "compare"):
         assert run([command, str(EXAMPLE)]) == 0

@@ -103,6 +103,7 @@ def wait_for(path: Path, process: subprocess.Popen[str]) -> None:
         time.sleep(0.01)
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_a_signal_leaves_a_checkpoint(tmp_path: Path, number: signal.Signals) -> None:
     mark = tmp_path / "mark"
@@ -135,6 +136,7 @@ def wait_until_caught(number: signal.Signals, process: subprocess.Popen[str]) ->
         time.sleep(0.01)
 
 
+@pytest.mark.slow
 def test_the_default_checkpoint_is_in_the_working_directory_and_resumes(tmp_path: Path) -> None:
     (tmp_path / "spec.py").write_text(SPEC)
     process = start(tmp_path, "spec.py:large")
@@ -153,6 +155,7 @@ def test_the_default_checkpoint_is_in_the_working_directory_and_resumes(tmp_path
     assert (found["distinct_states"], found["transitions"], found["depth"]) == (8_180_824, 53_149_730, 30)
 
 
+@pytest.mark.slow
 def test_a_signal_ends_the_mutants_too(tmp_path: Path) -> None:
     """The mutants are generated when the machine itself has been explored."""
     (tmp_path / "spec.py").write_text(SPEC)
@@ -174,6 +177,7 @@ def test_mutants_keep_to_the_memory_budget(
     assert (found["budget"], found["vacuity"]["budget"]) == (None, words)
 
 
+@pytest.mark.slow
 def test_kill_in_the_middle_never_leaves_an_unreadable_one(tmp_path: Path) -> None:
     """The checkpoint is rewritten constantly, and is complete whenever the process is killed."""
     path = tmp_path / "run"
@@ -255,6 +259,7 @@ def test_a_budget_leaves_a_checkpoint_where_one_is_asked_for(
         assert again[key] == whole[key]
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
 def test_a_signal_leaves_no_process_behind(tmp_path: Path) -> None:
     """The workers of `gangproof mutants` end when it is killed."""

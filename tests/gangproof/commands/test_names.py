@@ -74,7 +74,7 @@ def test_no_variation_is_selected_by_default(name):
     assert digest(built(f"{name}:design edition=design")) == digest(load_spec(f"specs/{name}/design.py"))
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "shared", "of_design"),
     [
@@ -101,6 +101,7 @@ def test_a_proof_for_any_value_accepts_a_listed_parameter_or_says_why_not(name):
         assert name == "yunikorn" or "edition=current" not in str(refused.value)
 
 
+@pytest.mark.slow
 def test_a_violation_of_a_variation_is_repeated_by_its_command():
     proof = gangproof.prove("yunikorn", queues="two_leaves", any_values="capacity", only="no_starving_gangs")
     command = next(claimed.command for claimed in proof.claimed if claimed.command)

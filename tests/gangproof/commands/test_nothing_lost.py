@@ -62,6 +62,7 @@ def test_the_memory_limit_covers_the_pairs_of_states():
     assert "memory" in found["below"].failures.limit
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("mode", ["w", "a"])
 def test_a_report_may_be_the_file_of_standard_output(tmp_path, mode):
     file = tmp_path / "out"
@@ -75,6 +76,7 @@ def test_a_report_may_be_the_file_of_standard_output(tmp_path, mode):
     assert "VIOLATED" in done.stderr
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP])
 def test_a_migration_that_a_signal_ends_leaves_nothing_behind(tmp_path, number):
     folder, python, started = tmp_path / "work", tmp_path / "python", tmp_path / "started"

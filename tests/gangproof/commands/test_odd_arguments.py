@@ -45,6 +45,7 @@ def test_a_seed_beyond_32_bits() -> None:
     assert run(["place", "cluster", "--method=nodes", f"--seed={2**31}"]) == 0
 
 
+@pytest.mark.extended
 def test_a_time_limit_beyond_the_clock() -> None:
     assert run(["prove", "toy.py", "--certificate=proof"]) == 0
     assert run(["verify-certificate", "proof", "toy.py", "--time-limit=1e300"]) == 0

@@ -134,7 +134,7 @@ def test_every_option_that_takes_a_path_is_an_input_or_is_tested_here() -> None:
     assert not untested
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=9)
 @pytest.mark.parametrize("line", REPEATABLE, ids=lambda line: line.replace(str(ROOT), ""))
 def test_an_output_replaces_itself_and_no_file_of_the_user(line: str, folder: Path, capsys) -> None:
     if line.startswith("verify-certificate"):

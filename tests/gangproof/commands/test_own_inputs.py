@@ -11,7 +11,7 @@ from tests.helpers.gangproof.command_line import EXAMPLE, answer
 Capture = pytest.CaptureFixture[str]
 
 
-@pytest.mark.extended(cases=2)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("inputs", "policy"),
     [

@@ -42,6 +42,7 @@ def status(folder, *words):
     return subprocess.run([sys.executable, "-P", "-m", "gangproof", *words], cwd=folder, check=False).returncode
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     ("name", "package", "spec"),
     [
@@ -56,6 +57,7 @@ def test_it_imports_its_package(tmp_path, name, package, spec):
     assert status(tmp_path, "check", spec, "top=3") == 1
 
 
+@pytest.mark.slow
 def test_a_sweep_takes_the_package_along(tmp_path):
     from gangproof.designs.sweeps.source import source_of
 

@@ -48,7 +48,7 @@ def with_false_claims(jobs=2, size=2, quota=3):
     return m
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_each_selected_verdict_is_told_once_and_a_violation_before_any_proof():
     told = []
     gangproof.prove(with_false_claims, any_values=True, only="selected,within_quota", progress=told.append)

@@ -200,6 +200,7 @@ def test_bad_input_is_a_user_error(call):
         call()
 
 
+@pytest.mark.extended
 def test_the_schemas_are_current():
     """To update them, run ``python -m gangproof.commands.schemas``."""
     assert [file.name for file, text in schemas() if file.read_text(encoding="utf-8") != text] == []

@@ -82,6 +82,7 @@ def test_another_solver_reads_the_file(text: str) -> None:
     assert z3.Z3_eval_smtlib2_string(context.ref(), text).split() == ["unsat"] * text.count("(check-sat)")
 
 
+@pytest.mark.extended(cases=5)
 @pytest.mark.parametrize(
     ("old", "new"),
     [
@@ -108,7 +109,7 @@ def test_of_another_release_only_the_lemmas_count(capsys, tmp_path: Path, text: 
     assert run(command(tmp_path, earlier.replace(CLAIM, CLAIM + '(set-info :lemma "False")'))) == 1
 
 
-@pytest.mark.extended(cases=4)
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     "entry",
     [
@@ -156,6 +157,7 @@ def test_a_false_proof_gets_no_certificate(monkeypatch, tmp_path: Path) -> None:
     assert "is not written" in " ".join(str(proof).split())
 
 
+@pytest.mark.slow
 def test_python_gives_the_fixed_parameters_as_keywords(tmp_path: Path) -> None:
     spec, file = spec_in(tmp_path), tmp_path / "pool.smt2"
     assert gangproof.prove(spec, any_size=True, step=2, certificate=file).certified == 3
@@ -165,6 +167,7 @@ def test_python_gives_the_fixed_parameters_as_keywords(tmp_path: Path) -> None:
         gangproof.verify_certificate(file, gangproof.machine(spec, step=2))
 
 
+@pytest.mark.slow
 def test_the_theorem_about_yunikorn_is_verified(capsys, tmp_path: Path) -> None:
     claims = {"no_partial_gang_runs", "quota_never_exceeded", "deadlock_free", "every_accepted_application_ends"}
     file = str(tmp_path / "yunikorn.smt2")

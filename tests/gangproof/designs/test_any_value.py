@@ -161,6 +161,7 @@ def words(answer) -> str:
     return " ".join(str(answer).split())
 
 
+@pytest.mark.slow
 def test_a_proof_names_the_sizes_and_maps_that_it_covers_and_its_certificate_too(tmp_path):
     path = tmp_path / "admission.smt2"
     proof = prove(admission, certificate=path)
@@ -180,6 +181,7 @@ def test_a_proof_names_the_sizes_and_maps_that_it_covers_and_its_certificate_too
         assert "3 jobs and 3 queues (queue=0,1,2), or with 2 jobs and 2 queues (any queue)" in words(answer)
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(
     ("spec", "slip", "parameter", "value"),
     [
@@ -246,6 +248,7 @@ def test_a_proof_that_checks_nothing_is_vacuous(spec, slip):
     assert prove(spec, slip=slip).outcome is Outcome.VACUOUS
 
 
+@pytest.mark.slow
 def test_the_headline_says_if_only_empty_gangs_start():
     assert prove(admission, slip=Slip.ONLY_EMPTY).unreached.fired_only_with_zeros[:2] == ("cycle", "finish")
 
@@ -351,6 +354,7 @@ def test_the_answer_names_the_length_of_a_tuple_that_is_not_per_element():
     assert "len(tiers)=2" in words(proof)
 
 
+@pytest.mark.slow
 def test_the_answer_says_if_all_elements_have_the_same_value():
     def uniform(jobs: int = 2, size: int = 1, quota: int = 2) -> Machine:
         m = counter(quota + size)
@@ -372,6 +376,7 @@ def test_a_crash_that_the_draws_meet_is_no_pass():
     assert "IndexError" in words(proof)
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("last_line", ["within_quota: holds", "with 2 Job", "looking for"])
 def test_a_time_limit_in_further_sizes_or_draws_keeps_the_proof(monkeypatch, last_line):
     def sized(jobs: int = 1, quota: int = 2) -> Machine:
@@ -468,6 +473,7 @@ def slipping(slip: Slip):
     return spec
 
 
+@pytest.mark.extended(only=["False-Slip.BRANCH", "True-Slip.UNCHECKED", "True-Slip.BEYOND"])
 @pytest.mark.parametrize(
     "slip", [Slip.UNCHECKED, Slip.BRANCH, Slip.INITIALLY, Slip.FIXED_RANGE, Slip.BEYOND_THE_CONSTANTS]
 )

@@ -120,12 +120,14 @@ def test_a_known_violation_is_a_fault_of_an_excluded_set(pool):
         assert gangproof.to_json(found)["ranges"]["excluded"] == {"sets": 13, "faulty": {"within_quota": 13}}
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("side", ["old_parameters", "new_parameters"])
 def test_it_is_about_the_range_that_only_one_spec_has(pool, side):
     found = gangproof.diff(pool, size=2, assume="quota >= 2", **{side: {"quota": Between(1, 7)}})
     assert (found.ranges.covered.searched, found.healed, found.broke) == (6, (), ())
 
 
+@pytest.mark.slow
 def test_many_outcomes_of_a_rule_keep_the_ranges_open(pool):
     result = gangproof.check(pool, jobs=12, **BOX, assume="all(s == 1 or s < quota for s in size)")
     assert (result.outcome, result.ranges.by_value) == (Outcome.HOLDS, {})
@@ -137,12 +139,14 @@ def test_a_rule_that_excludes_the_defaults_and_the_corners_keeps_a_value_for_eac
     assert (covered.searched, covered.lengths, covered.by_value) == (2, {"size": [2]}, {})
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("jobs", [1, 3, Between(2, 4)])
 def test_one_number_for_a_table_is_a_tuple_of_all_elements(pool, jobs):
     result = gangproof.check(pool, jobs=jobs, size=2, quota=Between(1, 8), assume="sum(size) == quota == 2 * jobs")
     assert result.ranges.searched == (3 if isinstance(jobs, Between) else 1)
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     "rule", ["size == (1, 2)", "size in [(1, 2)]", "all(size == i + 1 for i, size in enumerate(size))"]
 )
@@ -150,6 +154,7 @@ def test_a_table_may_be_compared_with_a_tuple_and_its_name_may_be_shadowed(pool,
     assert gangproof.check(pool, size=Between(1, 3), assume=rule).ranges.searched == 1
 
 
+@pytest.mark.extended(cases=17)
 @pytest.mark.parametrize(
     ("rule", "message"),
     [
@@ -242,6 +247,7 @@ def test_a_proof_and_its_certificate_are_about_the_rule(pool, tmp_path, capsys):
     assert run(["verify-certificate", str(file), pool]) == 1
 
 
+@pytest.mark.extended(only=["min(size)"])
 @pytest.mark.parametrize("rule", ["quota > 4", "min(size) <= quota", "any(s <= quota for s in size)"])
 def test_a_wrong_rule_is_not_proved(pool, rule):
     assert gangproof.prove(pool, any_values=True, only="within_quota", assume=rule).outcome is Outcome.VIOLATED
@@ -304,6 +310,7 @@ def test_an_assumption_excludes_a_set_at_which_a_variation_would_crash():
     assert gangproof.check(variation, quota=Between(0, 2), assume="quota > 0").ranges.searched == 2
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(("most", "outcome"), [(60, Outcome.VIOLATED), (40, Outcome.HOLDS)])
 def test_a_proof_covers_each_item_that_a_limited_sum_allows(tmp_path, most, outcome):
     (tmp_path / "two.py").write_text(POOL.replace("m.sort(Job, jobs)", "m.sort(Job, 2)").replace("jobs: int = 2, ", ""))

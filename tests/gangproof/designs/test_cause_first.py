@@ -18,7 +18,7 @@ def printed(capsys, *arguments):
     return capsys.readouterr().out.splitlines()
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     "arguments", ["ray edition=design --property releases_before_launches", "yunikorn queues=two_leaves"]
 )

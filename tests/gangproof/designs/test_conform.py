@@ -98,7 +98,7 @@ def test_a_binary_file(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> No
     assert "no such file" in capsys.readouterr().err
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_utf16_log_on_standard_input() -> None:
     command = [sys.executable, "-m", "gangproof", "conform", "gang", "-"]
     assert subprocess.run(command, input=SUBMIT.encode("utf-16"), capture_output=True, check=False).returncode == 0

@@ -18,6 +18,7 @@ def in_each_format(found):
     return [" ".join(re.sub(r"[`|\\]", "", text).split()) for text in (str(found), found.markdown(), page)]
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     ("old", "new", "label", "status", "told"),
     [
@@ -46,6 +47,7 @@ def test_each_format_has_the_run_and_the_cost(old, new, label, status, told):
         assert re.search(told, text)
 
 
+@pytest.mark.extended
 def test_a_doubt_comes_with_the_run_and_what_got_better():
     found = gangproof.diff(max_apps.after, max_apps.first_repair, apps=3, limit=1)
     assert (found.exit_status, found.leading_name) == (3, "limit_is_kept")
@@ -53,6 +55,7 @@ def test_a_doubt_comes_with_the_run_and_what_got_better():
     assert "To decide" in str(found)
 
 
+@pytest.mark.extended
 def test_a_report_has_the_run_that_is_in_doubt():
     found = gangproof.diff(max_apps.after, max_apps.first_repair, apps=3, limit=1)
     case = next(case for case in of_diff("", found).cases if case.name == "limit_is_kept")
@@ -74,6 +77,7 @@ def test_the_headline_names_what_has_healed_if_a_part_of_the_change_never_runs()
     assert (found.label, "fixes promises_fit" in found.reason) == ("VACUOUS", True)
 
 
+@pytest.mark.extended
 def test_json_has_the_trend_the_runs_and_the_figures():
     answer = gangproof.to_json(gangproof.diff(spark_queue.after, spark_queue.hasty_repair))
     change = next(change for change in answer["properties"] if change["name"] == "promises_fit")

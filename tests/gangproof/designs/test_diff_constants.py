@@ -110,6 +110,7 @@ def test_direct_calls_do_not_hide_a_constant_that_an_action_reads_too(spec):
     assert gangproof.diff(old(quota=2), new(jobs=3, quota=2)).broke == ("limit_is_kept",)
 
 
+@pytest.mark.extended
 def test_direct_calls_with_another_number_in_a_property_break_nothing(spec):
     old, new = pool_of(spec("old", promised="quota")), pool_of(spec("new", promised="quota", admitted="limit[j]"))
     assert gangproof.diff(old(quota=1), old(quota=2)).outcome is Outcome.HOLDS

@@ -66,6 +66,7 @@ def unlimited_where_all_fit(jobs: int = 2, quota: int = 2):
     return unlimited(jobs=jobs, quota=quota)
 
 
+@pytest.mark.slow
 def test_the_command_finds_the_size_and_says_how_to_repeat_it(capsys):
     words = ["diff", f"{__file__}:pool", f"{__file__}:unlimited", "quota=2"]
     assert cli.run([*words, "--draws", "10", "--json"]) == 1
@@ -158,6 +159,7 @@ def test_bad_input_is_refused(old, options, cause):
         gangproof.diff(old, unlimited, **{"draws": 5, **options})
 
 
+@pytest.mark.slow
 def test_the_draws_count_the_sets_that_a_repair_heals_and_those_that_its_revert_breaks():
     repair, revert = (
         gangproof.diff(*specs, draws=20, assume="quota > 0") for specs in [(unlimited, pool), (pool, unlimited)]

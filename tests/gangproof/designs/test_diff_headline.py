@@ -67,6 +67,7 @@ def test_a_fault_in_a_scope_is_named_with_a_command_that_fails(words, capsys):
     assert answer(capsys, *shlex.split(scope["command"])[1:])[0] == 1
 
 
+@pytest.mark.slow
 def test_a_function_gets_a_call_and_a_huge_scope_is_cut_short():
     found = gangproof.diff(pool, new_parameters={"has_quota": False})
     (scope,) = found.broken_scopes

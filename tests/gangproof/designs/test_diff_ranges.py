@@ -125,6 +125,7 @@ def test_a_fault_in_a_set_that_only_the_old_spec_rejects_is_a_violation():
     assert "only the old spec rejects" in " ".join(str(found).split())
 
 
+@pytest.mark.slow
 def test_a_cost_is_counted_and_leaves_the_verdict():
     found = changed("right", "cautious")
     assert found.outcome is Outcome.HOLDS
@@ -148,12 +149,14 @@ def test_a_restatement_counts_although_it_is_the_same_text_at_the_defaults():
     assert counts(found, "within_quota")["only_as_restated"] == at_four
 
 
+@pytest.mark.slow
 def test_the_lengths_follow_a_size_with_a_range():
     found = changed("strict", "right", jobs=Between(1, 2))
     assert found.ranges.covered.sets == 3 * 4 + len(SETS)
     assert counts(found, "starts") == {"healed": 3 + STUCK}
 
 
+@pytest.mark.slow
 def test_a_range_may_be_for_one_side():
     found = gangproof.diff(pool, new_parameters={"quota": Between(1, 8)}, rule="strict")
     assert counts(found, "starts") == {"broke": 1, "became_vacuous": 1}
@@ -162,11 +165,13 @@ def test_a_range_may_be_for_one_side():
         gangproof.diff(pool, old_parameters={"quota": Between(1, 2)}, new_parameters={"quota": Between(1, 8)})
 
 
+@pytest.mark.slow
 def test_only_leaves_out_a_broken_property():
     found = changed("strict", "lax", only="starts")
     assert (found.outcome, "within_quota" in found.ranges.changes) == (Outcome.HOLDS, False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rule", ["sum(size) != quota + 1", lambda size, quota: sum(size) != quota + 1])
 def test_an_assumption_leaves_out_the_same_sets_on_both_sides(rule):
     found = changed("strict", "lax", assume=rule)
@@ -233,6 +238,7 @@ def test_only_a_violated_property_can_heal():
     assert (found["large_jobs_fit"].old.outcome, found.healed) == (Outcome.VACUOUS, ())
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("most", [3, 30])  # plain diffs, and diagrams
 def test_ending_an_event_that_repeated_is_a_right_repair(most):
     def flapping(is_repaired: bool = False, size: int = 1) -> Machine:
@@ -265,6 +271,7 @@ def test_ending_an_event_that_repeated_is_a_right_repair(most):
     assert counts(found, "evictions_stop") == {"healed": 1, "still": most - 1}
 
 
+@pytest.mark.slow
 def test_rows_have_each_set():
     table = changed("strict", "lax").rows()
     assert [(*row["size"], row["quota"]) for row in table] == SETS
@@ -275,6 +282,7 @@ def test_rows_have_each_set():
     assert [row["starts"] == "violated" for row in table] == [quota in sizes for *sizes, quota in SETS]
 
 
+@pytest.mark.slow
 def test_many_rows_are_a_seeded_uniform_sample_across_sizes(monkeypatch):
     monkeypatch.setattr(rows, "MAX_ROWS", 2_000)
     found = gangproof.check(pool, rule="lax", jobs=Between(1, 2), size=Between(1, 9), quota=Between(1, 60))
@@ -288,6 +296,7 @@ def test_many_rows_are_a_seeded_uniform_sample_across_sizes(monkeypatch):
         assert (row["within_quota"] == "violated") == (max(row["size"]) <= row["quota"] == sum(row["size"]) - 1)
 
 
+@pytest.mark.slow
 def test_the_command_writes_each_format_and_its_advice_repeats_the_run(tmp_path, capsys):
     words = ["diff", f"{__file__}:pool", "size=1..3", "quota=1..2", "--old", "rule=strict", "--new", "rule=lax"]
     page, report = tmp_path / "page.html", tmp_path / "report.xml"
@@ -350,6 +359,7 @@ def rejecting(**sizes):
     return new
 
 
+@pytest.mark.slow
 def test_rejecting_a_set_that_had_no_fault_is_a_cost_also_for_a_variation_alone():
     for found in (edited("rejects"), gangproof.diff(rejecting, **STEPS)):
         assert (found.ranges.only_old, counts(found, "within_limit")) == (45, {"rejected": 36})
@@ -375,6 +385,7 @@ def test_the_call_that_repeats_a_run_keeps_a_machine():
     assert repeated(found, counter=counter, result=found).broke == ("within_limit",)
 
 
+@pytest.mark.slow
 def test_the_call_that_repeats_a_run_shows_that_property(capsys):
     found = changed("strict", "strict", size=Between(1, 2))
     (other,) = set(found.still_violated) - {found.leading_name}
@@ -382,6 +393,7 @@ def test_the_call_that_repeats_a_run_shows_that_property(capsys):
     assert f"This run violates {other}" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 def test_an_assumption_on_a_derived_default_leaves_out_the_same_sets_on_both_sides():
     def derived(**sizes):
         return gangproof.vary(counter, **{"limit": sizes.get("steps", 2) - 1, **sizes})
@@ -435,6 +447,7 @@ def test_rows_refuse_a_spec_that_has_been_edited(monkeypatch):
             result.rows()
 
 
+@pytest.mark.slow
 def test_the_nearest_set_is_found_among_trillions():
     def spec(size: tuple[int, ...] = (300, 20, 400, 7), quota: int = 470, spare: int = 0):
         m = Machine("alone")
@@ -460,12 +473,14 @@ def test_the_nearest_set_is_found_among_trillions():
     }
 
 
+@pytest.mark.slow
 def test_a_size_with_a_range_is_not_called_fixed():
     found = changed("right", "right", jobs=Between(2, 3), size=1, quota=Between(4, 9))
     assert found.ranges.covered.sizes == {}
     assert changed("strict", "right").ranges.covered.sizes == {"Job": 2}
 
 
+@pytest.mark.slow
 def test_a_derived_default_is_not_called_fixed():
     def derived(**sizes):
         return gangproof.vary(counter, **{"limit": sizes.get("steps", 2) + 1, **sizes})
@@ -548,6 +563,7 @@ def test_a_statement_that_is_only_weaker_is_not_better(limit):
     assert "stays_low" in found.reason
 
 
+@pytest.mark.extended(only=["True"])
 @pytest.mark.parametrize("was_right", [False, True])
 def test_a_property_that_fails_in_one_set_does_not_hold_as_restated(was_right):
     def old(steps: int = 4, limit: int = 3):
@@ -571,12 +587,14 @@ def test_a_property_that_fails_in_one_set_does_not_hold_as_restated(was_right):
     assert "its own definition" not in found.reason
 
 
+@pytest.mark.slow
 def test_a_size_may_grow_beyond_its_default_beside_a_table():
     ranges = {"jobs": Between(1, 3), "size": Between(1, 2), "quota": Between(2, 3)}
     assert changed("strict", "right", **ranges).ranges.covered.sets == (2 + 4 + 8) * 2
     assert len(gangproof.check(pool, **ranges).rows()) == (2 + 4 + 8) * 2
 
 
+@pytest.mark.slow
 def test_a_comment_shows_the_assumption_as_it_is():
     assumption = "max(size)*2*1 <quota or quota> 9"
     page = MarkdownIt().render(changed("strict", "right", assume=assumption).markdown())
@@ -672,12 +690,14 @@ def test_a_likely_slip_does_not_end_the_search_of_a_redefined_property():
         assert len(found.rows()) == 49
 
 
+@pytest.mark.slow
 def test_excluded_sets_include_those_that_only_the_new_spec_accepts():
     found = gangproof.diff(counter, old_parameters={"edit": "rejects"}, assume="steps < limit and steps > 1", **STEPS)
     excluded = found.ranges.covered.excluded
     assert (excluded.sets, excluded.faulty) == (81 - 28, {"within_limit": 36})
 
 
+@pytest.mark.slow
 def test_the_call_that_repeats_a_run_keeps_the_length_of_a_tuple():
     def by_length(size: int | tuple[int, ...] = 2, rule: Rule = Rule.right):
         return pool(jobs=len(size) if isinstance(size, tuple) else 1, size=size, rule=rule)
@@ -756,6 +776,7 @@ def leaky(size: int = 2, quota: int = 5, slack: int = 1, leak: int = 0) -> Machi
     return m
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("most_doubtful", [500, 0])
 def test_a_property_is_worse_if_it_is_worse_in_one_set(most_doubtful, monkeypatch):
     monkeypatch.setattr(census, "_MAX_DOUBTFUL", most_doubtful)
@@ -795,6 +816,7 @@ def test_sets_that_nothing_has_proved_no_worse_make_the_answer_unknown(monkeypat
     assert 0 < counts(found, "within_quota")["perhaps_worse"] < 36
 
 
+@pytest.mark.slow
 def test_a_report_states_the_options_and_the_assumption(tmp_path):
     rule = "sum(size) != quota + 1"
     words = ["diff", f"{__file__}:pool", "size=1..3", "quota=1..4", "--new", "rule=lax", "--assume", rule]
@@ -861,7 +883,7 @@ def test_a_figure_has_its_falls_and_its_rises():
     }
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_an_interrupt_of_the_diagrams_leaves_the_sets_that_were_compared_meanwhile(monkeypatch):
     monkeypatch.setattr("model.difference.over_ranges.survey._WORK_BEFORE_SINGLE_SETS", 0)
     searches = set()

@@ -89,6 +89,7 @@ def headline(result):
     return " ".join(str(result).split("\n\n")[0].split())
 
 
+@pytest.mark.slow
 def test_a_fault_is_shrunk_and_its_command_repeats_it(edited, capsys, tmp_path):
     spec = edited(PAIRWISE)
     assert gangproof.check(spec, draws=5, jobs=2).outcome is Outcome.HOLDS
@@ -103,6 +104,7 @@ def test_a_fault_is_shrunk_and_its_command_repeats_it(edited, capsys, tmp_path):
         assert_holds(spec, draws=20)
 
 
+@pytest.mark.slow
 def test_the_draws_repeat_also_inside_a_test_of_hypothesis(edited):
     spec = edited()
 
@@ -129,6 +131,7 @@ def excluding(result):
     return "    m = Machine", f"    {exclusion.line}\n    m = Machine"
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("ending", [[], RECURS], ids=["with an end", "without"])
 def test_a_stuck_run_counts_until_the_suggested_line_excludes_it(edited, ending):
     result = gangproof.check(edited(MUST_START, ONE_SIZE, *ending), draws=10)
@@ -137,6 +140,7 @@ def test_a_stuck_run_counts_until_the_suggested_line_excludes_it(edited, ending)
     assert gangproof.check(edited(MUST_START, ONE_SIZE, *ending, excluding(result), NO_EMPTY_GANG), draws=10)
 
 
+@pytest.mark.slow
 def test_a_variation_gets_an_assumption_that_excludes_the_stuck_run(edited):
     variation = "import gangproof\n\ndef same(**sizes):\n    return gangproof.vary(pool, **sizes)\n"
     spec = edited(MUST_START, ONE_SIZE, NO_EMPTY_GANG, ("    return m\n", f"    return m\n{variation}")) + ":same"
@@ -150,6 +154,7 @@ def test_the_search_goes_on_to_a_stuck_run_in_which_every_action_fires(edited):
     assert one_is_left.scopes[-1].verdict.coverage.fired == {"start", "leave"}
 
 
+@pytest.mark.slow
 def test_a_cluster_in_which_nothing_fits_comes_after_every_other_violation(edited):
     spec = edited(MUST_START, ONE_SIZE, PAIRWISE, ("m.main(within_quota)", 'm.main("deadlock_free", within_quota)'))
     assert gangproof.check(spec, draws=20).leading_violation.name == "within_quota"
@@ -157,6 +162,7 @@ def test_a_cluster_in_which_nothing_fits_comes_after_every_other_violation(edite
     assert (proof.leading_violation.name, proof["deadlock_free"].verdict.outcome) == ("within_quota", Outcome.VIOLATED)
 
 
+@pytest.mark.slow
 def test_a_drawn_trace_replays_at_its_sizes_unless_others_are_given(edited):
     spec = edited(PAIRWISE)
     assert run(["check", spec, "--draws", "20", "--trace-format", "itf", "--trace", "run.json"]) == 1
@@ -173,6 +179,7 @@ GATED = [
 UNSET = (GATE, f"({GATE}) | (need[j] <= 2 if quota == 0 else False)"), ("range(quota + 1)", "range(quota + 3)")
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("edits", "name", "value"), [(GATED, "is_checked", False), (UNSET, "quota", 0)], ids=["switch", "zero"]
 )
@@ -186,6 +193,7 @@ def test_a_fault_that_needs_an_undeclared_value_counts(edited, capsys, edits, na
         assert_holds(spec, draws=30)
 
 
+@pytest.mark.slow
 def test_the_suggested_line_excludes_a_zero(edited):
     assert gangproof.check(edited(*UNSET, excluding(gangproof.check(edited(*UNSET), draws=10))), draws=10)
 
@@ -317,6 +325,7 @@ def test_a_trace_replays_at_its_numbers_and_names_its_switches(edited):
     assert any("is_checked=false" in warning for warning in other_design.warnings)
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("mistake", ["undefined", "pods[j] + None"])
 def test_a_mistake_behind_a_switch_gives_a_warning(edited, mistake):
     result = gangproof.check(edited(GATED[0], (GATE, f"({GATE}) if is_checked else {mistake}")), draws=2)
@@ -381,6 +390,7 @@ def test_a_gang_that_can_never_fit_is_a_known_violation_of_yunikorn():
     assert result["no_starving_gangs"].is_known
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     ("spec", "sizes"),
     [("coscheduling", {"together": 2}), ("autoscaled_gang", {"instances": 1}), ("composite", {"blocks": 4})],
@@ -392,6 +402,7 @@ def test_a_cluster_that_is_too_small_is_a_known_violation_of_a_bundled_spec(spec
     assert all(violation.is_known for violation in violations)
 
 
+@pytest.mark.slow
 def test_check_names_the_scope_that_tests_an_unreachable_quota():
     assert "tight_quota" in str(gangproof.check("yunikorn"))
     assert "tight_quota" not in str(gangproof.check("yunikorn", capacity=3))
@@ -407,6 +418,7 @@ def test_a_proof_draws_three_small_gangs(edited):
     assert found.found_by.parameters == {"jobs": 3, "size": 2}
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("limit", ["4", "(quota + 1 if quota > 131072 else quota)"])
 def test_a_number_that_cannot_be_open_is_searched_unless_it_is_given(edited, limit):
     spec = edited(PLAIN_RANGE, ("need[j] <= quota", f"need[j] <= {limit}"))
@@ -421,6 +433,7 @@ def test_a_proof_counts_a_stuck_run_at_a_number_that_cannot_be_open(edited):
     assert proof.outcome is Outcome.VIOLATED
 
 
+@pytest.mark.slow
 def test_assert_holds_does_not_warn_of_a_property_that_was_left_out(edited):
     spec = edited(RECURS[0])
     with warnings.catch_warnings(action="error"):
@@ -443,6 +456,7 @@ def test_the_headline_names_an_action_that_fires_only_with_zeros(edited):
     assert "start" in headline(proof)
 
 
+@pytest.mark.extended(only=["True"])
 @pytest.mark.parametrize("is_known", [False, True])
 def test_the_headline_names_a_violation_outside_the_proof(edited, is_known):
     mark = [("    return m\n", "    return m.known_violation(never_done)\n")] if is_known else []

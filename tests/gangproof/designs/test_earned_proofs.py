@@ -78,6 +78,7 @@ def finishing(*, has_cycle: bool, beside: str = "", heartbeat: str = ""):
     return spec
 
 
+@pytest.mark.extended(only=["done-True", "free-True"])
 @pytest.mark.parametrize("has_cycle", [False, True])
 @pytest.mark.parametrize(
     ("beside", "name"),
@@ -92,12 +93,14 @@ def test_a_bare_proof_is_red_like_check_if_it_sees_another_property_fail(has_cyc
     assert name not in proof.left_out
 
 
+@pytest.mark.slow
 def test_a_proved_goal_for_each_job_says_where_a_run_may_end():
     proof = gangproof.prove(finishing(has_cycle=False, beside="no end, but a goal"), any_values=True)
     assert proof.outcome is Outcome.HOLDS
     assert "deadlock_free" in proof.left_out
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("beside", "only"),
     [("known", None), ("no end", "within_quota"), ("invariant", "within_quota")],
@@ -108,6 +111,7 @@ def test_a_violation_that_the_spec_or_the_user_expects_leaves_the_proof_green(be
     assert proof.to_json()["left_out_violated"]
 
 
+@pytest.mark.extended(only=["one size", "unknown-every value", "flips-unknown-any"])
 @pytest.mark.parametrize(
     ("has_cycle", "options"),
     [(False, {}), (False, {"any_values": True}), (True, {"any_values": True})],
@@ -122,6 +126,7 @@ def test_a_heartbeat_earns_no_proof_of_deadlock_freedom(has_cycle, options, hear
     assert gangproof.prove(spec, only="deadlock_free", **options).outcome is outcome
 
 
+@pytest.mark.slow
 def test_a_heartbeat_does_not_put_an_invariant_of_a_cycle_in_doubt():
     spec = finishing(has_cycle=True, heartbeat="hides")
     assert gangproof.prove(spec, any_values=True, only="within_quota").outcome is Outcome.HOLDS
@@ -183,6 +188,7 @@ def test_a_heartbeat_hides_no_deadlock_beyond_the_explored_states():
         assert gangproof.prove(spec, only="deadlock_free", samples=1, jobs=4).outcome is outcome
 
 
+@pytest.mark.extended(only=["unknown-True"])
 @pytest.mark.parametrize("has_cycle", [False, True])
 @pytest.mark.parametrize(
     ("heartbeat", "outcome"), [("flips, and hides at three jobs", Outcome.UNKNOWN), ("flips harmlessly", Outcome.HOLDS)]
@@ -221,11 +227,13 @@ def test_a_retry_hides_no_deadlock_at_sizes_where_it_begins_to_loop():
     assert gangproof.prove(retrying, only="deadlock_free", any_size=True).outcome is Outcome.UNKNOWN
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(("slots", "outcome"), [(19, Outcome.UNKNOWN), (20, Outcome.HOLDS)])
 def test_a_retry_hides_no_deadlock_in_a_machine_that_is_too_large_to_explore(slots, outcome):
     assert gangproof.prove(retrying, only="deadlock_free", jobs=20, slots=slots).outcome is outcome
 
 
+@pytest.mark.slow
 def test_the_certificate_of_a_cycle_is_written_although_the_draws_use_up_the_time(tmp_path):
     lines = []
     file = tmp_path / "proof.smt2"

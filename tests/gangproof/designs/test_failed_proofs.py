@@ -88,7 +88,7 @@ def a_fixed_range(jobs: int = 2, size: int = 3) -> Machine:
     return gangs(jobs, size, lambda held, needs, j: held[j] > needs[j], held_range=range(30))
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "options", "verb"),
     [
@@ -113,6 +113,7 @@ def test_the_command_of_a_violation_repeats_its_run(capsys, spec, options, verb)
     assert (status, again["trace"]) == (1, proof["trace"])
 
 
+@pytest.mark.slow
 def test_the_smallest_size_and_value_are_found():
     assert gangproof.prove(unchecked, any_size=True)["quota_never_exceeded"].found_by.parameters == {"jobs": 5}
     proof = gangproof.prove(a_computed_threshold, any_values=["size"], only=["gangs_are_whole"])
@@ -129,6 +130,7 @@ def test_any_size_alone_varies_no_value():
     assert (proof.outcome, proof.searched.elsewhere) == (Outcome.HOLDS, ())
 
 
+@pytest.mark.slow
 def test_an_unknown_has_its_searches_and_its_state_as_conditions():
     name = "quota_never_exceeded"
     proof = gangproof.prove(unchecked, any_size=True, only=[name], quota=5000, samples=500)
@@ -161,6 +163,7 @@ def counts_its_jobs(jobs: int = 2, quota: int = 4) -> Machine:
     return m
 
 
+@pytest.mark.slow
 def test_no_invariant_is_advised_against_a_state_that_cannot_exist():
     proof = gangproof.prove(counts_its_jobs, any_values=["quota"], only=["no_more_than_there_are"], samples=200)
     assert not proof["no_more_than_there_are"].blocked.is_real
@@ -186,6 +189,7 @@ def locks_late(jobs: int = 2, size: int = 3) -> Machine:
     return m
 
 
+@pytest.mark.slow
 def test_a_real_state_is_shown_in_the_terms_of_the_spec():
     proof = gangproof.prove(locks_late, any_values=["size"], only=["is_rarely_used"], samples=200)
     blocked = proof["is_rarely_used"].blocked
@@ -196,6 +200,7 @@ def test_a_real_state_is_shown_in_the_terms_of_the_spec():
     assert holder in ("holder == none", "holder == job1", "holder == job2")  # each of them is a counterexample
 
 
+@pytest.mark.slow
 def test_a_parameter_that_cannot_be_opened_is_reported_before_the_search():
     told = []
     gangproof.prove("volcano", any_values=["size"], progress=told.append, stop=lambda: Notice in map(type, told))

@@ -224,6 +224,7 @@ class HasHelpers(ReportsNoState):
         return self.phases[job]
 
 
+@pytest.mark.extended
 def test_a_pass_without_observed_says_that_no_state_was_compared(tmp_path):
     spec = write(tmp_path / "spec.py")
     blind = gangproof.fuzz_driver(spec, HasHelpers, draws=0, inputs=50)
@@ -246,6 +247,7 @@ class WithHandlers(ReportsNoState):
     served = unserved = observers = property(lambda self: [])
 
 
+@pytest.mark.extended
 def test_handlers_and_ordinary_words_are_not_misnamed_members(tmp_path):
     assert gangproof.fuzz_driver(write(tmp_path / "spec.py"), WithHandlers, draws=0, inputs=50)
 

@@ -58,6 +58,7 @@ def prove(spec: str = "right.py", **options):
     return gangproof.prove(spec, only="within_quota", certificate=FILE, **options)
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("extent", [[], ["--any-size"]])
 @pytest.mark.parametrize("has_older_file", [False, True])
 def test_each_output_says_that_none_is_written(capsys, extent: list[str], has_older_file: bool) -> None:
@@ -88,6 +89,7 @@ def test_a_false_proof_at_one_size_is_withdrawn(monkeypatch: pytest.MonkeyPatch)
     assert "bug" in str(withdrawn)
 
 
+@pytest.mark.slow
 def test_a_slower_solver_keeps_the_verdict_and_the_certificate(monkeypatch: pytest.MonkeyPatch) -> None:
     assert prove(any_size=True).certified == 1
     ask = Solver.ask
@@ -102,6 +104,7 @@ def test_a_slower_solver_keeps_the_verdict_and_the_certificate(monkeypatch: pyte
     assert gangproof.verify_certificate(FILE, "right.py").answer is Answer.VERIFIED
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("any_size", [False, True])
 def test_a_file_with_a_byte_order_mark_is_verified_with_progress(any_size: bool) -> None:
     prove(any_size=any_size)
@@ -140,6 +143,7 @@ def test_other_checks_of_another_release_are_made_again() -> None:
     assert gangproof.verify_certificate(FILE, "right.py", jobs=2).answer is Answer.REFUSED
 
 
+@pytest.mark.extended(only=["< 3"])
 @pytest.mark.parametrize(
     ("guard", "answer"),
     [

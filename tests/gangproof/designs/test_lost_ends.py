@@ -87,7 +87,7 @@ def test_the_answer_names_the_step_after_which_no_run_ends():
     assert "after 1 step, ending with pause, the system can no longer reach all_done" in warning
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["one set", "beats-small", "beats-wide"])
 @pytest.mark.parametrize(
     "cover",
     [{"quota": 3}, {"quota": Between(1, 4)}, {"quota": Between(1, 5_000)}, {"draws": 10}],
@@ -178,5 +178,6 @@ def test_a_lost_end_earns_no_proof_of_deadlock_freedom(jobs):
     assert gangproof.prove(wrong, only="deadlock_free", jobs=jobs, quota=3).outcome == "unknown"
 
 
+@pytest.mark.extended
 def test_a_long_walk_is_not_taken_for_a_lost_end():
     assert seen_ends(right(jobs=400)) == SeenEnds(is_reached=True, is_lost=False)

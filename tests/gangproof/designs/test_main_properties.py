@@ -104,7 +104,7 @@ def test_print_and_the_view_of_a_check_agree(options):
         assert (result.main_verdicts[0].sentence in text) == (result.outcome in (Outcome.HOLDS, Outcome.VIOLATED))
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["False", "none-True"])
 @pytest.mark.parametrize("any_values", [False, True])
 @pytest.mark.parametrize("gate", ["none", "closed", "huge_quota"])
 def test_print_and_the_view_of_a_proof_agree(gate, any_values):
@@ -114,7 +114,7 @@ def test_print_and_the_view_of_a_proof_agree(gate, any_values):
         assert result.main_verdicts[0].sentence in text
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=6)
 @pytest.mark.parametrize(
     "spec",
     [
@@ -144,7 +144,7 @@ def test_volcanos_code_names_the_fault_that_binds_part_of_a_gang():
     assert (words(failing)["no_partial_gang_is_bound"], failing.background.see_also) == ("violated", "")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_bare_any_opens_every_number_and_proves_the_marks(capsys):
     status, proof, _ = answer(capsys, "prove", SPEC, "--any")
     assert status == 0
@@ -153,21 +153,21 @@ def test_a_bare_any_opens_every_number_and_proves_the_marks(capsys):
     assert proof["left_out"] == ["whole_gangs", "every_gang_ends"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_without_marks_a_bare_any_proves_liveness_too():
     assert words(assert_holds(launcher, any_values=True, marked=False)).keys() == {*MAIN, "whole_gangs"}
     with pytest.raises(AssertionError, match="within_quota"):
         assert_holds(launcher, any_values=True, gate="none")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_any_with_names_ignores_the_marks(capsys):
     _, proof, _ = answer(capsys, "prove", "--any", "quota", SPEC)
     assert [value["name"] for value in proof["any_size"]["values"]] == ["quota"]
     assert proof["left_out"] == ["every_gang_ends", "deadlock_free"]
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("arguments", [[SPEC, "--any", "gate=none"], ["--any", SPEC, "gate=none"]])
 def test_a_bare_any_does_not_swallow_the_next_argument(capsys, arguments):
     status, proof, _ = answer(capsys, "prove", *arguments, "--only", "within_quota")
@@ -187,7 +187,7 @@ def test_a_spec_that_leaves_everything_to_check_has_no_theorem():
         gangproof.prove(left_to_check, any_values=True)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_proof_at_one_size_names_it_and_the_command_for_all(capsys):
     assert run(["prove", SPEC, "gate=none"]) == 0
     text = capsys.readouterr().out

@@ -70,7 +70,7 @@ def headline(answer: object) -> str:
     return " ".join(str(answer).partition("\n\n")[0].split())
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["one set", "small ranges-idle", "wide ranges-heartbeat", "draws-heartbeat"])
 @pytest.mark.parametrize("steps", ENDLESS_STEPS)
 @pytest.mark.parametrize(
     "cover",

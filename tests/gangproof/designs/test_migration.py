@@ -100,11 +100,13 @@ def test_a_checkpoint_is_migrated_with_the_release_in_the_history(ask):
     assert json.loads(ask(f"{command} --json")[1])["distinct_states"] == 18_542
 
 
+@pytest.mark.slow
 def test_a_checkpoint_of_a_variation(migrated):
     answer = migrated("variation.checkpoint", "check variation.py:no_gate --resume variation.checkpoint")
     assert answer["distinct_states"] == 1_608
 
 
+@pytest.mark.slow
 def test_a_legacy_checkpoint_resumes_with_its_states(old_python, migrated, ask):
     sizes = "apps=3, size=(2, 3, 1), legacy=True"
     stop = "stop=lambda polls=iter(range(3)): next(polls, None) is None"
@@ -120,6 +122,7 @@ def test_a_legacy_checkpoint_resumes_with_its_states(old_python, migrated, ask):
     assert f"has {stored:,} states, more than" in ask(f"check {UNEQUAL} --resume run --max-states 100")[2]
 
 
+@pytest.mark.slow
 def test_a_trace(migrated):
     command = "replay kubernetes groups=1 pods=1 min_count=1 nodes=1 --trace kubernetes.itf.json"
     steps = len(json.loads(Path("kubernetes.itf.json").read_text())["states"]) - 1
@@ -127,6 +130,7 @@ def test_a_trace(migrated):
     assert (answer["steps"], answer["problem"]) == (steps, None)
 
 
+@pytest.mark.slow
 def test_a_trace_at_the_sizes_that_it_stores(migrated):
     assert migrated("kubernetes.itf.json", "replay kubernetes --trace kubernetes.itf.json")["problem"] is None
 
@@ -135,6 +139,7 @@ def test_a_trace_that_is_a_run_of_todays_spec_needs_no_migration():
     assert gangproof.replay("yunikorn", "yunikorn.itf.json").problem is None
 
 
+@pytest.mark.slow
 def test_a_sweep_keeps_its_points_and_new_ones_are_about_todays_spec(migrated):
     answer = migrated("ray.jsonl", f"sweep {ONE_ROW} jobs=1..2 --workers 1 --results ray.jsonl")
     assert (answer["reused"], [point["earlier_spec"] for point in answer["points"]]) == (2, ["0.1", "0.1"])
@@ -142,6 +147,7 @@ def test_a_sweep_keeps_its_points_and_new_ones_are_about_todays_spec(migrated):
     assert [point.earlier_spec for point in longer.points] == ["0.1", "0.1", None]
 
 
+@pytest.mark.slow
 def test_a_longer_sweep_saves_its_new_points_and_computes_no_old_one(ask, follow):
     command = f"sweep {ONE_ROW} jobs=1..3 --workers 1 --results ray.jsonl --json"
     status, _, err = ask(command)
@@ -150,6 +156,7 @@ def test_a_longer_sweep_saves_its_new_points_and_computes_no_old_one(ask, follow
     assert json.loads(ask(command)[1])["reused"] == 3
 
 
+@pytest.mark.slow
 def test_the_legacy_points_of_a_sweep(old_python, migrated):
     grid = ["apps=1", "size=1", "size=2"]
     options = "workers=1, results='results', symmetry=True, only=['node_capacity']"
@@ -172,6 +179,7 @@ def test_the_points_of_another_spec_stay_and_can_be_migrated_for_that_one(ask, f
     assert json.loads(ask(f"sweep mine.py {grid}")[1])["reused"] == 0
 
 
+@pytest.mark.slow
 def test_a_certificate_whose_lemmas_prove_todays_spec_needs_no_migration():
     assert gangproof.verify_certificate("yunikorn.smt2").answer.value == "verified"
     other = gangproof.machine("yunikorn", size=1, nodes=1, capacity=3)
@@ -198,7 +206,7 @@ open("ran to its end", "w").close()
 """
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "states"), [("guards_in_a_loop", 1_608), ("variation_of_a_variation", 756), ("one_more_property", 1_394)]
 )
@@ -213,6 +221,7 @@ def test_a_variation_that_a_script_builds(name, states, follow):
         gangproof.check(getattr(inline_variations, name)(limit=2), resume=f"{name}.checkpoint")
 
 
+@pytest.mark.slow
 def test_a_variation_in_a_notebook(ask, old_python):
     cells = [
         "import gangproof\nnew = gangproof.vary('yunikorn', size=2, quota=3)\ns = new.state",
@@ -241,6 +250,7 @@ def test_every_kind_of_file_of_the_third_release(follow):
     assert json.loads(done.stdout) == json.loads(Path("answers.json").read_text())
 
 
+@pytest.mark.slow
 def test_a_file_of_other_changes_is_left_alone(ask, old_python):
     Path("variation.py").write_text(Path("variation.py").read_text().replace("may_start", "comes_first"))
     before = {name: Path(name).read_bytes() for name in ("variation.checkpoint", "variation.py")}
@@ -250,6 +260,7 @@ def test_a_file_of_other_changes_is_left_alone(ask, old_python):
     assert not list(Path().glob("*.before"))
 
 
+@pytest.mark.slow
 def test_an_interrupted_migration_is_repeated_and_no_other_file_is_replaced(monkeypatch, old_python):
     file, words = Path("yunikorn.checkpoint"), UNEQUAL.split()
     original = file.read_bytes()
@@ -276,6 +287,7 @@ def test_without_the_old_release_it_says_what_to_install(ask, monkeypatch):
     assert (status, "Install that release" in err) == (2, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spec", ["yunikorn apps=1 size=2", f"{ONE_ROW} jobs=1 edition=design timers=off"])
 def test_the_files_of_the_last_release_need_no_migration(spec, old_python, ask):
     """That release gave these specs cells and constants that they have lost, and called the edition ``seed``."""

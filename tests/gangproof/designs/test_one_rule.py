@@ -166,14 +166,14 @@ def run_everything(design, only):
     assert_rule(proof, {*excused, "deadlock_free"} if only else excused)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @settings(max_examples=example_count(3, full=60), deadline=None)
 @given(designs, st.sampled_from([None, None, "within_quota", "no_partial_gang"]))
 def test_no_answer_is_green_beside_a_violation(design, only):
     run_everything(design, only)
 
 
-@pytest.mark.slow
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     "design",
     [*(Design(flaw=flaw) for flaw in FLAWS), Design(rejects_misfits=False, has_end=False)],

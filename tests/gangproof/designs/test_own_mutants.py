@@ -63,6 +63,7 @@ def asked(capfd: pytest.CaptureFixture[str]) -> Asked:
     return ask
 
 
+@pytest.mark.extended
 def test_a_caught_fault_and_one_that_survives(tmp_path: Path, asked: Asked) -> None:
     code, text = asked(written(tmp_path, "MUTANTS = (TWO, TWICE)"))
     assert code == 1

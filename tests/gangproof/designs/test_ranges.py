@@ -102,6 +102,7 @@ def test_each_element_gets_its_own_value(engine):
     assert "size=1..3 quota=0..4" in " ".join(str(result).split())
 
 
+@pytest.mark.extended(cases=1)
 def test_a_violation_has_its_share_and_the_nearest_plain_trace(engine):
     result = gangproof.check(pool, size=Between(1, 3), quota=Between(2, 6), slack=1)
     sets = [((first, second), quota) for first, second, quota in itertools.product([1, 2, 3], [1, 2, 3], range(2, 7))]
@@ -112,6 +113,7 @@ def test_a_violation_has_its_share_and_the_nearest_plain_trace(engine):
     assert result["within_quota"].trace == gangproof.check(pool, slack=1, **witness)["within_quota"].trace
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("failing", [1, 2, 3])
 def test_every_size_is_built_with_tables_of_its_length(failing):
     spec = with_property(pool, lambda jobs, size, quota: jobs != failing)
@@ -132,6 +134,7 @@ READINGS = {
 }
 
 
+@pytest.mark.extended(only=["a comparison", "a loop"])
 @pytest.mark.parametrize("condition", READINGS.values(), ids=READINGS)
 def test_no_value_is_skipped_however_python_reads_it(condition):
     result = gangproof.check(with_property(pool, condition), size=Between(1, 2), quota=Between(2, 9))
@@ -185,6 +188,7 @@ def quotient_at_the_start(m, count, parts, amount):  # intended
         return start + 10 * amount != 23
 
 
+@pytest.mark.extended(only=["explorer-remainder", "diagrams-quotient_of"])
 @pytest.mark.parametrize("declare", [quotient_of_the_state, remainder_of_two_parameters, quotient_at_the_start])
 def test_a_range_may_be_a_divisor(engine, no_spot_checks, declare):
     result = check_counter(declare)
@@ -258,6 +262,7 @@ def expected_by_another_name(m, goal, parts, amount):
     by_size(lambda: demand(goal) if (parts, amount) == (7, 3) else None)
 
 
+@pytest.mark.extended(only=["expected_", "excused_inside"])
 @pytest.mark.parametrize(
     "excuse", [excused_by_a_result, excused_inside, excused_in_a_list, expected_inside, expected_by_another_name]
 )
@@ -274,6 +279,7 @@ def test_one_set_of_many_that_requires_a_goal_is_found(no_spot_checks, excuse):
     assert gangproof.check(spec, parts=Between(1, 60), amount=Between(1, 40)).outcome is plain is not Outcome.HOLDS
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(("parts", "outcome"), [(Between(1, 12), Outcome.VACUOUS), (Between(8, 9000), Outcome.UNKNOWN)])
 def test_a_violation_does_not_make_an_unread_excuse_hold(parts, outcome):
     def declare(m, count, parts, amount):
@@ -302,6 +308,7 @@ def test_only_takes_a_goal_that_the_defaults_excuse():
     assert gangproof.check(with_parts(declare), parts=Between(2, 9), only="goal")["goal"].outcome is Outcome.HOLDS
 
 
+@pytest.mark.slow
 def test_an_excuse_of_all_sets_needs_no_build_of_each():
     def declare(m, count, parts, amount):
         m.scalar("other", by_size(lambda: range(parts + 1)), 0)
@@ -376,6 +383,7 @@ def strict_pool(size: tuple[int, ...] = (1, 1), quota: int = 3, jobs: int = 2) -
     return pool(jobs, size, quota)
 
 
+@pytest.mark.extended(cases=1)
 def test_rejected_sets_are_counted_and_named(engine):
     result = gangproof.check(strict_pool, size=Between(1, 3), quota=Between(1, 3), jobs=Between(2, 3))
     assert result.outcome is Outcome.HOLDS
@@ -443,6 +451,7 @@ def rare(size: int | tuple[int, ...] = 1, home: tuple[int, ...] = (0, 0), thresh
     return m
 
 
+@pytest.mark.extended(only=["diagrams"])
 def test_a_use_in_any_set_counts(engine):
     assert gangproof.check(rare, size=Between(1, 9), home=Between(0, 2)).outcome is Outcome.HOLDS
     unentered = gangproof.check(rare, size=Between(1, 8), home=Between(0, 2))
@@ -510,6 +519,7 @@ def test_an_exhausted_budget_is_unknown(limit):
     assert result.ranges.searched < 243
 
 
+@pytest.mark.slow
 def test_a_cap_on_memory_ends_with_an_answer():
     words = [BORROW, "cpu_quota=3..9", "gpu_quota=3..9", "limit=9..12", "cpu=1..3", "gpu=1..3", "--time-limit", "3"]
     ran = subprocess.run(
@@ -521,12 +531,14 @@ def test_a_cap_on_memory_ends_with_an_answer():
     assert json.loads(ran.stdout)["verdict"] in ("unknown", "violated")
 
 
+@pytest.mark.slow
 def test_the_command_decides_a_box_that_no_list_could_cover(capsys):
     ranges = "priority=0..3 node_cpu=1..3 cpu=1..3 queue_cpu=0..3 tenant_cpu=0..3 gpu=0..1,0,0,1"
     status, found, _ = answer(capsys, "check", LAWS, *ranges.split())
     assert (status, found["ranges"]["searched"]) == (0, 2 * 63_700_992)
 
 
+@pytest.mark.slow
 def test_the_command_of_a_violation_repeats_its_trace(capsys):
     _, found, _ = answer(capsys, "check", LAWS, "repaired=false", "queue_cpu=0..1", "tenant_cpu=1..4", "priority=0..1")
     status, again, _ = answer(capsys, *shlex.split(found["command"])[1:])
@@ -615,6 +627,7 @@ def test_a_block_that_is_dead_in_one_place_counts_in_another(engine, no_spot_che
     assert check_counter(declare).outcome is Outcome.HOLDS
 
 
+@pytest.mark.slow
 def test_a_raise_inside_by_size_rejects_its_sets():
     result = gangproof.check("yunikorn", capacity=Between(0, 2), size=Between(1, 2), only="node_capacity")
     assert (result.outcome, result.ranges.searched, result.ranges.by_value) == (Outcome.HOLDS, 16, {})
@@ -637,6 +650,7 @@ def rack(gpus: int | tuple[int, ...] = 4) -> Machine:
     return m
 
 
+@pytest.mark.slow
 def test_the_nearest_of_very_many_sets_is_found():
     result = gangproof.check(rack, gpus=Between(1, 5))
     assert sorted(result.scope_of(result["within_limit"]).scope.parameters["gpus"]) == [4] * 24 + [5] * 8

@@ -83,6 +83,7 @@ def proof_of(spec):
     return gangproof.prove(spec, only="deadlock_free", any_values=True)["deadlock_free"].outcome
 
 
+@pytest.mark.extended(only=["cycle"])
 @pytest.mark.parametrize("as_cycle", [False, True], ids=["steps", "cycle"])
 def test_a_retry_at_one_rare_value_earns_no_proof(as_cycle):
     wrong = retrying(is_wrong=True, as_cycle=as_cycle)
@@ -91,10 +92,12 @@ def test_a_retry_at_one_rare_value_earns_no_proof(as_cycle):
     assert proof_of(wrong) == "unknown"
 
 
+@pytest.mark.slow
 def test_a_retry_that_every_run_can_leave_is_proved():
     assert proof_of(retrying(is_wrong=False)) == "holds"
 
 
+@pytest.mark.slow
 def test_a_cycle_without_a_loop_is_proved():
     assert proof_of(retrying(is_wrong=False, as_cycle=True, retries=False)) == "holds"
 

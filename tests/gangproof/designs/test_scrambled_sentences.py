@@ -100,13 +100,8 @@ BUNDLED = [
 ]
 
 
-@pytest.mark.parametrize(
-    "commands",
-    [
-        pytest.param(OWN, marks=pytest.mark.extended, id="own"),
-        pytest.param(BUNDLED, marks=pytest.mark.slow, id="bundled"),
-    ],
-)
+@pytest.mark.slow
+@pytest.mark.parametrize("commands", [OWN, BUNDLED], ids=["own", "bundled"])
 def test_scrambled_sentences_change_no_answer(commands, tmp_path):
     (tmp_path / "counters.py").write_text(SPECS)
     commands = [f"{command} --json" for command in commands]

@@ -11,6 +11,7 @@ from tests.helpers.specs.derived import documented_refinement
 pytestmark = pytest.mark.extended
 
 
+@pytest.mark.slow
 def test_the_command_reports_a_refinement(capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["slice", "volcano", "capacity=3", "--verbose"]) == 0
     text = capsys.readouterr().out
@@ -35,6 +36,7 @@ def test_a_spec_without_a_slice_is_refused(capsys: pytest.CaptureFixture[str]) -
     assert "the slice of volcano requires layout=grid, found case1" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_the_command_answers_in_json(capsys: pytest.CaptureFixture[str]) -> None:
     status, told, _ = answer(capsys, "slice", "volcano", "edition=current", "bind_failures=1")
     assert (status, told["verdict"], told["first_bad"]["step"]) == (1, "no slice", 6)

@@ -73,7 +73,7 @@ def test_explain_unreachable_and_unknown_states(capsys: pytest.CaptureFixture[st
     assert (status, parsed["state"]["verdict"]) == (3, "unknown")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_explain_as_text_fits_80_columns(capsys: pytest.CaptureFixture[str]) -> None:
     asked = ["--property", "no_starving_gangs", "--action", "allocate_placeholder(app1, node1)"]
     assert run(["explain", "yunikorn", "edition=design", "queues=two_leaves", *asked]) == 0
@@ -155,7 +155,7 @@ def test_simulate_finds_a_violation(capsys: pytest.CaptureFixture[str], toy: str
     assert [row["action"] for row in parsed["trace"]] == [None, "start", "start"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_simulate_as_text_fits_80_columns(capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["simulate", "yunikorn", "edition=design", "queues=two_leaves"]) == 1
     text = capsys.readouterr().out
@@ -209,6 +209,7 @@ def test_a_built_machine_takes_the_options_of_the_explorer() -> None:
     assert gangproof.simulate(machine, walks=2, steps=3).steps == 3
 
 
+@pytest.mark.extended
 def test_a_violating_step_whose_target_was_dropped(tmp_path: Path) -> None:
     """The budget ends just where the step goes: its end is no state that was kept."""
     spec = tmp_path / "steps.py"
@@ -250,7 +251,7 @@ def test_a_trace_file_is_looked_at_before_the_search(
     assert spec.read_text() == text
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_mutants_of_one_spec(capsys: pytest.CaptureFixture[str]) -> None:
     status, parsed, _ = answer(capsys, "mutants", "gang", "--workers", "1")
     assert status == 0
@@ -354,6 +355,7 @@ def test_strict_is_undecided_where_time_ran_out(capsys: pytest.CaptureFixture[st
     assert "UNKNOWN" in capsys.readouterr().out
 
 
+@pytest.mark.extended
 def test_prove_for_every_depth(capsys: pytest.CaptureFixture[str], toy: str) -> None:
     status, parsed, _ = answer(capsys, "prove", toy)
     assert (status, parsed["verdict"]) == (0, "holds")
@@ -364,6 +366,7 @@ def test_prove_for_every_depth(capsys: pytest.CaptureFixture[str], toy: str) -> 
     assert "HOLDS: 4 properties are proved for one configuration" in capsys.readouterr().out
 
 
+@pytest.mark.extended
 def test_prove_finds_a_violation_and_its_shortest_trace(capsys: pytest.CaptureFixture[str], toy: str) -> None:
     status, parsed, _ = answer(capsys, "prove", toy, "leak=true")
     assert (status, parsed["verdict"], parsed["trace_property"]) == (1, "violated", "slots_suffice")
@@ -372,6 +375,7 @@ def test_prove_finds_a_violation_and_its_shortest_trace(capsys: pytest.CaptureFi
     assert "breaks the property in step 2 " in " ".join(capsys.readouterr().out.split())
 
 
+@pytest.mark.extended
 def test_prove_without_time_is_unknown(capsys: pytest.CaptureFixture[str]) -> None:
     status, parsed, _ = answer(capsys, "prove", "gang", "--time-limit", "0.001")
     assert (status, parsed["verdict"], parsed["length"]) == (3, "unknown", -1)

@@ -101,6 +101,7 @@ def test_the_reader_steps_through_each_counterexample(visit, tmp_path):
         assert state_of(player) == states[-1]
 
 
+@pytest.mark.slow
 def test_no_label_of_a_picture_is_cut_or_covered(visit, tmp_path):
     gangproof.diff(hostile, new_parameters={"most": 5}, html=tmp_path / "page.html")
     faults = (
@@ -117,6 +118,7 @@ def test_no_label_of_a_picture_is_cut_or_covered(visit, tmp_path):
     assert set(faults) == {0}
 
 
+@pytest.mark.slow
 def test_the_page_of_a_difference_fits_a_phone_and_needs_no_script(visit, tmp_path):
     found = gangproof.diff(hostile, new_parameters={"most": 5}, html=tmp_path / "page.html")
     page = visit(tmp_path / "page.html", width=380)
@@ -130,6 +132,7 @@ def test_the_page_of_a_difference_fits_a_phone_and_needs_no_script(visit, tmp_pa
     assert first.locator(".controls").is_hidden()
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("line", ["check gang", "diff gang gang --new quota=4"])
 def test_the_commands_write_a_page(line, visit, tmp_path):
     assert run([*line.split(), "--html", str(tmp_path / "page.html")]) == 0
@@ -157,6 +160,7 @@ def counter(most: int = 60):
     return m
 
 
+@pytest.mark.slow
 def test_a_long_timeline_keeps_its_labels_and_takes_the_arrow_keys(visit, tmp_path):
     gangproof.check(counter, html=tmp_path / "page.html")
     page = visit(tmp_path / "page.html", width=640)
@@ -169,6 +173,7 @@ def test_a_long_timeline_keeps_its_labels_and_takes_the_arrow_keys(visit, tmp_pa
     assert page.locator("input").input_value() == "57"
 
 
+@pytest.mark.slow
 def test_a_narrow_window_scrolls_a_table_and_breaks_no_word(visit, tmp_path):
     gangproof.diff(counter, old_parameters={"most": 59}, html=tmp_path / "page.html")
     page = visit(tmp_path / "page.html", width=380)
@@ -178,6 +183,7 @@ def test_a_narrow_window_scrolls_a_table_and_breaks_no_word(visit, tmp_path):
     assert cell.evaluate(count_lines) == 1
 
 
+@pytest.mark.slow
 def test_a_run_is_introduced_below_its_heading_and_no_option_is_named(visit, tmp_path):
     gangproof.diff(hostile, new_parameters={"most": 5}, html=tmp_path / "page.html")
     page = visit(tmp_path / "page.html")
@@ -187,6 +193,7 @@ def test_a_run_is_introduced_below_its_heading_and_no_option_is_named(visit, tmp
     assert not re.search(r"\s--[a-z]", page.locator("body").inner_text())
 
 
+@pytest.mark.slow
 def test_a_narrow_window_shows_every_figure_whole_and_unshrunk(visit, tmp_path):
     gangproof.check("yunikorn", queues="two_leaves", capacity=3, html=tmp_path / "page.html")
     images = visit(tmp_path / "page.html", width=640).locator(".picture svg:visible")

@@ -116,7 +116,7 @@ def spec(monkeypatch):
     return names["spec"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_every_function_accepts_a_spec_from_a_cell(spec, tmp_path):
     assert [p.verdict for p in gangproof.sweep(spec, {"slots": [1, 2]}).points] == ["holds", "violated"]
     assert [each.fate.value for each in gangproof.mutants(spec).trials] == ["caught"]

@@ -70,7 +70,7 @@ def manifests(tmp_path):
     }
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=6)
 @pytest.mark.parametrize("name", ANSWERS)
 def test_each_function_takes_each_kind_of_input(manifests, tmp_path_factory, name):
     for kind, given in {**manifests, "Cluster": manifests["loaded"].cluster}.items():

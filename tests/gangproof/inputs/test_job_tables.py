@@ -40,6 +40,7 @@ def test_rows_wait_in_their_order_and_the_gap_counts_gpus(table, capsys):
     assert (tuple(policy["admitted"]), policy["gap"], policy["gap_phase"]) == (FIRST_THREE, 5 / 16, "amount gpu")
 
 
+@pytest.mark.extended
 def test_without_a_cluster_kube_scheduler_and_the_packers_take_part():
     rows = pd.DataFrame(gangproof.compare(JOBS, nodes=NODES, witness=False).rows).set_index("policy")
     assert list(rows.index) == ["kubernetes", "first-fit", "best-fit", "best-fit-by-size", "fgd", "optimal"]
@@ -215,6 +216,7 @@ def test_the_gpus_of_a_second_vendor_are_not_left_idle_in_silence():
     assert "cannot use the nodes' nvidia.com/gpu" in warning
 
 
+@pytest.mark.extended
 def test_no_command_evicts_pods_for_a_job_that_is_not_submitted(table, capsys):
     objects = yaml.safe_load_all((ROOT / "examples/stranded-gpus/cluster.yaml").read_text())
     running = table(yaml.safe_dump_all(each for each in objects if each["metadata"]["name"] != "train"), "cluster.yaml")
@@ -326,6 +328,7 @@ def test_the_optimum_starts_the_most_gangs_among_those_with_the_most_gpus(least)
     assert report.comparison.policies[0].objective_gaps[-1].gap is None
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("policy", ["kubernetes", "volcano", "kueue"])
 def test_a_ranking_draws_the_ties_of_a_scheduler_that_breaks_them_at_random(policy):
     jobs = [{"members": members, "gpus": gpus} for members, gpus in [(1, 1), (2, 1), (1, 2), (1, 4), (2, 8)]]

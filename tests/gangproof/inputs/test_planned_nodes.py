@@ -81,6 +81,7 @@ def test_what_planned_nodes_would_lose_is_refused(cluster, nodes, advice):
         gangproof.simulate_cluster(cluster, trace=JOBS, nodes=nodes)
 
 
+@pytest.mark.slow
 def test_the_advice_for_a_planned_cluster_can_be_followed(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "queues.yaml").write_text(yaml.safe_dump_all(queues()))
@@ -92,6 +93,7 @@ def test_the_advice_for_a_planned_cluster_can_be_followed(tmp_path, monkeypatch)
     assert gangproof.review_cluster("queues.yaml", nodes=nodes, draws=24).draws.outcome.value == "passed"
 
 
+@pytest.mark.slow
 def test_a_review_names_the_remedy_that_the_nodes_lack_a_label_for():
     assert "kubernetes.io/hostname" in str(gangproof.review_cluster([*queues(), *node_objects()], draws=24))
 

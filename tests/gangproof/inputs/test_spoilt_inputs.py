@@ -245,6 +245,7 @@ def is_honest(answer, folder, spoilt, expected):
     return found == expected or bool(doubts)
 
 
+@pytest.mark.extended(cases=4)
 @pytest.mark.parametrize("route", ROUTES)
 def test_one_slip_never_gives_another_confident_answer(route, tmp_path):
     answer, texts, spoil = ROUTES[route]

@@ -76,6 +76,7 @@ def test_rows_of_rays_launches_are_plain():
     assert launches["launches"].sum() == frame["nodes"][0]
 
 
+@pytest.mark.slow
 def test_a_range_for_one_element_of_a_table():
     result = gangproof.check("reservation", apps=2, size=(gangproof.Between(1, 3), 2))
     assert list(pd.DataFrame(result.rows)["size"]) == [(1, 2), (2, 2), (3, 2)]
@@ -124,6 +125,7 @@ def test_a_queue_keeps_its_name_in_a_cohort(tmp_path):
     assert {queue.name for policy in result.policies for queue in policy.queues} == queues
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("run", [gangproof.simulate_cluster, gangproof.compare_over_time])
 def test_charts_begin_at_the_first_arrival(run):
     later = [{**job, "arrival_s": job["arrival_s"] + 1_700_000_000} for job in TRACE]

@@ -113,7 +113,7 @@ def test_every_type_of_result_is_tried() -> None:
     assert types == {name for name, _, _ in COMMANDS} | WITHOUT_HEADLINE.keys()
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=12)
 @pytest.mark.parametrize(("name", "function", "commands"), COMMANDS, ids=[name for name, _, _ in COMMANDS])
 def test_print_and_the_view_say_what_the_command_says(name, function, commands, monkeypatch, capsys) -> None:
     results = []

@@ -3,6 +3,7 @@
 import html
 import re
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from markdown_it import MarkdownIt
@@ -63,6 +64,7 @@ def rendered(blocks):
     return MarkdownIt("commonmark").enable(["table", "strikethrough"]).render(to_markdown(blocks))
 
 
+@pytest.mark.extended
 @given(TEXTS, BLOCKS)
 def test_text_stays_text(text, block):
     blocks, expected = [block(text)], "".join(text.split())
@@ -71,6 +73,7 @@ def test_text_stays_text(text, block):
     assert letters(rendered(blocks)) == expected
 
 
+@pytest.mark.extended
 @given(TEXTS, BLOCKS)
 def test_markdown_mentions_nobody(text, block):
     outside_code = re.sub(r"(?s)<code>.*?</code>", " ", rendered([block(text)]))

@@ -30,7 +30,7 @@ def test_a_policy_cannot_beat_the_bound_by_evictions() -> None:
         gangproof.allocation_curves(replace(cluster_of(2, 8, priority=9), running=[low]), "kubernetes", optimum=True)
 
 
-@pytest.mark.parametrize("nodes", [4, pytest.param(45, marks=pytest.mark.extended)])
+@pytest.mark.parametrize("nodes", [4, pytest.param(45, marks=pytest.mark.slow)])
 def test_a_policy_that_sorts_sees_only_the_requests_so_far(nodes: int) -> None:
     found = gangproof.allocation_curves(cluster_of(nodes, 1, 1, 2, 4), ["best-fit", "best-fit-by-size"])
     assert found.curves["best-fit"][0][:80] == found.curves["best-fit-by-size"][0][:80]

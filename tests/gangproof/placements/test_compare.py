@@ -12,7 +12,7 @@ from tests.helpers.gangproof.command_line import EXAMPLE, answer
 from tests.helpers.reference.all_policies import ALL_POLICIES
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_all_policies_with_their_metrics(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     options = ["--policy", "all", "--compaction", "2", "--plots", str(tmp_path / "plots")]
     status, said, _ = answer(capsys, "compare", str(EXAMPLE), *options)
@@ -25,6 +25,7 @@ def test_all_policies_with_their_metrics(capsys: pytest.CaptureFixture[str], tmp
     assert sorted(p.name for p in (tmp_path / "plots").iterdir()) == ["gap.svg", "nodes.svg", "utilisation.svg"]
 
 
+@pytest.mark.extended
 def test_the_text_of_several_policies_fits_80_columns(capsys: pytest.CaptureFixture[str]) -> None:
     policies = ["--policy", "fgd", "--policy", "best-fit-by-density"]
     assert run(["compare", str(EXAMPLE), *policies, "--compaction", "1", "--verbose"]) == 0

@@ -164,7 +164,7 @@ def test_the_headline_does_not_reassure_about_a_lucky_tie():
     assert "best-fit loses nothing" in best_fit
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("policy", ["kubernetes", "volcano", "kueue"])
 def test_a_worst_case_draws_ties_and_its_command_repeats_it(policy, tmp_path, capsys):
     (ranked,) = gp.rank(ONLY_TIES, policy, nodes="4:gpu=8", samples=6, worst_case=tmp_path, steps=20).policies

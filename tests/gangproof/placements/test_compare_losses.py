@@ -318,7 +318,7 @@ def test_a_large_picture_has_the_nodes_that_differ_and_no_cordoned_gpus_as_idle(
     assert "8 of 8 *" in picture
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("policy", ["yunikorn", "best-fit"])
 def test_fuzz_finds_a_cluster_with_the_packing_loss_of_compare(policy):
     witness = gp.fuzz(policy, clusters=30).packing.witness

@@ -104,6 +104,7 @@ def fewest_moves(layout, pods, size):
     return min(counts, default=None)
 
 
+@pytest.mark.extended(only=["True"])
 @pytest.mark.parametrize("is_large", [False, True])
 def test_the_moves_agree_with_enumeration(is_large, monkeypatch):
     if is_large:
@@ -348,6 +349,7 @@ def test_only_the_pods_of_this_scheduler_are_replayed(system, is_replayed):
     assert bool(found["replay"]["setting"]) == is_replayed
 
 
+@pytest.mark.slow
 def test_many_nodes_get_the_same_answer():
     found = stranded(snapshot([[1, 2]] * 120, gang("train", 4, 8), gang("tune", 1, 8)))
     assert (found["gangs_after_moves"], len(found["moves"]), found["fewest_moves"]) == (["train", "tune"], 10, 10)

@@ -26,6 +26,7 @@ def cluster_of(nodes, *gangs, **more):
     return gp.Cluster(tuple(gp.Node(f"n{i}", gp.Resources(vcore=8000)) for i in range(nodes)), QUEUES, in_order, **more)
 
 
+@pytest.mark.extended
 def test_two_losses_with_many_caveats_fit_a_screen(tmp_path, capsys):
     team = "a-team-with-a-long-name/"
     gangs = [gang(f"{team}pretraining", 1, 8), gang(f"{team}fine-tuning", 3, 1), gang(f"{team}evaluation", 1, 7)]

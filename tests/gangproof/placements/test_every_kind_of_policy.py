@@ -69,10 +69,8 @@ def test_every_kind_of_quota(quota, seed, tmp_path):
     check(build(Shape(seed, frozenset({quota, Aspect.FULL_NODES}))), tmp_path)
 
 
-@pytest.mark.subset(3)
-@pytest.mark.parametrize(
-    "seed", [pytest.param(n, marks=pytest.mark.extended if n < 3 else pytest.mark.slow) for n in range(20)]
-)
+@pytest.mark.subset(5)
+@pytest.mark.parametrize("seed", [pytest.param(n, marks=[] if n == 2 else pytest.mark.slow) for n in range(20)])
 def test_cohorts_with_borrowing_and_lending_limits(seed, tmp_path):
     objects = [each for each in random_cluster(Random(seed)) if seed % 2 or each["kind"] != "Pod"]
     (file := tmp_path / "cluster.json").write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))

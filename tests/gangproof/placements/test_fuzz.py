@@ -26,7 +26,7 @@ def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_printed_command_reproduces_the_saved_failure(capsys):
     Path("failure.json").write_text("mine")
     assert run(["fuzz", "--policy", f"{SCHEDULERS}:leaf_only"]) == 1
@@ -37,7 +37,7 @@ def test_the_printed_command_reproduces_the_saved_failure(capsys):
     assert {path.name for path in Path().iterdir()} == {"failure.json", "failure-2.json"}
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("bug", "kind", "pods"),
     [
@@ -64,7 +64,7 @@ def test_a_seed_decides_the_clusters_and_the_policys_random_numbers():
     assert seen(1) == seen(1) != seen(2)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_worst_gap_has_a_witness(capsys):
     assert run(["fuzz", "--policy", "first-fit", "--clusters", "80", "-o", "worst.json", "--json"]) == 0
     gap = json.loads(capsys.readouterr().out)["gap"]
@@ -73,7 +73,7 @@ def test_the_worst_gap_has_a_witness(capsys):
     assert 0 < gap["mean"] <= gap["worst"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_all_small_clusters_find_a_forgotten_parent():
     result = gangproof.fuzz(f"{SCHEDULERS}:leaf_only", exhaustive=True)
     assert result.failure.kind == "queue maximum"
@@ -97,7 +97,7 @@ def test_bad_arguments_are_no_violation(arguments):
     assert run(["fuzz", *arguments.split()]) == 2
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("policy", [*policy_names(), f"{SCHEDULERS}:smallest_first"])
 def test_a_correct_policy_passes(policy):
     assert gangproof.fuzz(policy, clusters=example_count(60, full=500)).failure is None
@@ -109,6 +109,7 @@ def test_a_planted_bug_is_found(bug):
     assert gangproof.fuzz(BUGS[bug]).failure
 
 
+@pytest.mark.extended
 def test_a_policy_that_does_nothing_does_not_pass():
     result = gangproof.fuzz(lambda cluster: {}, clusters=10)
     assert not result
@@ -132,7 +133,7 @@ def fit_by_resources(cluster):
     return placement
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_policy_that_knows_only_resources_gets_a_packing_result():
     refused = gangproof.fuzz(fit_by_resources, clusters=300)
     assert refused.outcome == "violated"

@@ -55,15 +55,15 @@ def test_a_history_is_minimised():
     assert [each.node for each in result.trace.node_changes if not each.node] == [None]
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "arguments",
     [
         [f"{EXAMPLE}:Forgetful"],
         [f"{EXAMPLE}:backfill", "--property", f"{EXAMPLE}:starts_in_order"],
         [f"{FILE}:EvictsByTotalsAlone"],
-        pytest.param([f"{FILE}:VictimReleasedTwice"], marks=pytest.mark.slow),
-        pytest.param([f"{FILE}:OverdueGangCountsAsEnded"], marks=pytest.mark.slow),
+        [f"{FILE}:VictimReleasedTwice"],
+        [f"{FILE}:OverdueGangCountsAsEnded"],
     ],
     ids=lambda arguments: arguments[-1].rpartition(":")[2],
 )
@@ -86,6 +86,7 @@ def test_the_state_of_one_trial_does_not_fail_another():
     assert gangproof.fuzz(expects_one_cluster, clusters=10).outcome == "vacuous"
 
 
+@pytest.mark.slow
 def test_an_accepted_violation_is_counted():
     def only_once(cluster, context):
         is_first, context.state["has_run"] = not context.state, True
@@ -111,7 +112,7 @@ def test_a_broken_property_is_bad_input(check):
         gangproof.fuzz("first-fit", properties=[check], clusters=1)
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("policy", [*PLANTED["CORRECT"], *PLANTED["NO_VIOLATION"], f"{EXAMPLE}:backfill"])
 def test_a_correct_policy_passes(policy):
     assert gangproof.fuzz(policy, clusters=example_count(60, full=300)).failure is None

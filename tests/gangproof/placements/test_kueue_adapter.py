@@ -122,6 +122,7 @@ def test_the_adapter_has_the_events_of_the_model(seeds):
     assert completed > len(seeds) / 2
 
 
+@pytest.mark.slow
 def test_the_adapter_spreads_pods_as_the_model_does():
     changed = 0
     for seed in range(6):

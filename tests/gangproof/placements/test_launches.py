@@ -51,6 +51,7 @@ def running(count, **fields):
     return {"instances": [{"type": "head", "head": True}, *[{"type": "gpu", **fields}] * count]}
 
 
+@pytest.mark.extended
 def test_an_oversized_node_falls_short_in_every_command(files):
     paths = files(SIZES, demand(5, CPU=8))
     compared = gangproof.to_json(gangproof.compare(paths))

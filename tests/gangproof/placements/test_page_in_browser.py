@@ -71,11 +71,13 @@ def test_the_page_names_its_input_and_no_option(page):
     assert not re.findall(r"(?<!\w)--[a-z-]+", text)
 
 
+@pytest.mark.slow
 def test_every_node_is_listed_in_order(page):
     fold = page.locator("details", has=page.get_by_text("Pods by node")).first
     assert [row[0] for row in cells(fold)] == [f"node-{number}" for number in range(1, NODES + 1)]
 
 
+@pytest.mark.slow
 def test_the_first_picture_shows_the_decision_that_is_blamed(page):
     why = page.locator("p", has_text="Why:").first.inner_text()
     gang, chosen, better = re.search(r"(\S+) is placed on (.*)\. Placing it on (.*) would leave room", why).groups()

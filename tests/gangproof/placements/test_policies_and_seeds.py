@@ -107,6 +107,7 @@ def test_the_own_scheduler_gets_the_same_jobs_as_the_others(others):
     assert own == other
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("workers", [1, pytest.param(2, marks=pytest.mark.slow)])
 def test_seeds_give_the_mean_of_single_runs(workers):
     (row,) = gangproof.compare_over_time(SPARK, "easy", seed=5, seeds=3, workers=workers).policies

@@ -56,6 +56,7 @@ def has_ended(file):
         return True
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "darwin", reason="each copy imports the file again")
 def test_fuzz_imports_once_and_gives_each_trial_its_own_state(monkeypatch):
     monkeypatch.delenv("GANGPROOF_ISOLATE_FILES")
@@ -74,7 +75,7 @@ def f(cluster):
     assert Path("loads").read_text() == "x"
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "pool",
     [
@@ -100,6 +101,7 @@ def f(cluster):
         assert gangproof.simulate_cluster(IDLE, loaded, trace=TRACE).run.jobs[0].started == 0
 
 
+@pytest.mark.slow
 def test_on_macos_each_run_imports_the_file_in_a_new_interpreter():
     mine = policy(f"""
 import os, sys
@@ -115,6 +117,7 @@ def f(cluster):
         assert gangproof.simulate_cluster(IDLE, loaded, trace=TRACE).run.jobs[0].started == 0
 
 
+@pytest.mark.slow
 def test_fuzz_finds_a_bug_in_the_global_state_of_a_file():
     shutil.copy(ROOT / "examples/own-scheduler/scheduler.py", ".")
     mine = policy("""
@@ -127,6 +130,7 @@ def f(cluster, context):
     assert gangproof.fuzz(mine, clusters=100).failure.kind == "never retried"
 
 
+@pytest.mark.slow
 def test_fuzz_shares_a_mutable_option_with_a_file(monkeypatch):
     monkeypatch.delenv("GANGPROOF_ISOLATE_FILES")
     seen = []
@@ -156,6 +160,7 @@ def f(cluster, out):
     assert out == [1, 1, 1]
 
 
+@pytest.mark.slow
 def test_a_slow_first_call_is_not_repeated_for_each_trial():
     mine = policy("""
 import functools, time
@@ -171,6 +176,7 @@ def f(cluster):
     assert len(Path("loads").read_text()) <= 3
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("name", ["model.py", "model/__init__.py"])
 def test_a_file_imports_its_own_model_and_ours(name):
     Path(name).parent.mkdir(exist_ok=True)
@@ -179,6 +185,7 @@ def test_a_file_imports_its_own_model_and_ours(name):
     assert gangproof.schedule(CLUSTER, mine).placement.admitted == ("a",)
 
 
+@pytest.mark.slow
 def test_values_cross_between_the_processes():
     hash(CPU)
     mine = policy(f"""
@@ -201,6 +208,7 @@ def check(cluster, placement, context): return context.state["note"].text
     assert gangproof.Feature.TOPOLOGY in loaded.supported()
 
 
+@pytest.mark.slow
 def test_the_simulator_of_a_file_runs_in_its_process():
     mine = policy(f"""
 import gangproof
@@ -223,12 +231,14 @@ def f(cluster):
 """
 
 
+@pytest.mark.slow
 def test_children_end_with_a_call_that_hangs():
     with pytest.raises(gangproof.PolicyError, match="did not answer"):
         gangproof.schedule(CLUSTER, policy(WAITS), options={"timeout": 1})
     assert eventually(lambda: has_ended("pid"))
 
 
+@pytest.mark.slow
 def test_children_end_when_the_command_is_killed():
     with subprocess.Popen([sys.executable, "-m", "gangproof", "fuzz", "--policy", policy(WAITS)]) as command:
         has_started = eventually(Path("pid").exists)
@@ -242,6 +252,7 @@ def test_a_file_that_ends_its_process_is_a_crash():
     assert "status 7" in result.failure.messages[0]
 
 
+@pytest.mark.slow
 def test_exit_handlers_see_the_state_of_the_run():
     mine = policy(
         "import atexit\nS = []\natexit.register(lambda: print('calls', len(S)))\nf = lambda c: S.append(1) or {}"
@@ -250,6 +261,7 @@ def test_exit_handlers_see_the_state_of_the_run():
     assert "calls 1" in subprocess.run(command, capture_output=True, text=True, check=True).stderr
 
 
+@pytest.mark.slow
 def test_modules_on_the_python_path_do_not_hide_our_packages():
     for name in ("model", "specs", "reference", "solver_placement"):
         Path(f"{name}.py").write_text("LAYERS = 3")
@@ -270,13 +282,13 @@ sys.modules.update(fcntl=None, resource=None)
     return subprocess.run([sys.executable, "-c", script, *arguments], capture_output=True, text=True, check=False)
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("module", ["model.explore", "gangproof.testing", "gangproof.designs.sweeps.journal"])
 def test_on_windows_an_import_points_to_wsl(module):
     assert "WSL" in on_windows(f"import {module}").stderr.splitlines()[-1]
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "arguments", ["check gang", *(f"schedule cluster.json --policy {p}" for p in ("m.py", "exec:x"))]
 )

@@ -33,6 +33,7 @@ def files(tmp_path, monkeypatch):
 OTHER = "other.csv --nodes 2:gpu=4 --column name=id,arrival=at:s,duration=run:s --column total_gpus=g,total_cpus=c"
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     ("arguments", "starts", "skipped"),
     [
@@ -72,6 +73,7 @@ def test_a_mistake_gets_one_message(capsys, arguments, error):
     assert error in capsys.readouterr().err
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("workers", [1, pytest.param(2, marks=pytest.mark.slow)])
 def test_a_grid_has_a_row_for_each_setting(capsys, workers):
     arguments = f"simulate {OTHER} --policy easy:backfill=none,any --policy first-fit:strict=true --jobs-csv out.csv"

@@ -114,6 +114,7 @@ def test_parameters_with_the_new_reserved_names_are_still_options():
     assert seen == [("prod", "gpu")]
 
 
+@pytest.mark.extended
 def test_a_policy_can_ask_for_a_cycle_and_an_endless_wish_ends():
     def delays(cluster, context):
         due = context.arrival_ms[cluster.applications[0].name] + 5000
@@ -272,6 +273,7 @@ def test_a_program_can_stay_alive():
     assert Path("ended").exists()
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(
     ("source", "expected"),
     [

@@ -41,7 +41,7 @@ def test_tied_nodes_scatter_small_jobs_and_each_seed_repeats(policy):
     assert [row["nodes"] for row in first] == [row["nodes"] for row in again] != [row["nodes"] for row in other]
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("policy", ["kubernetes", "volcano", "kueue"])
 def test_each_tied_node_is_equally_likely_in_the_adapter_and_in_the_model(policy):
     cluster = cluster_of(4)

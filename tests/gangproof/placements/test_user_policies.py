@@ -63,6 +63,7 @@ def program(source):
     return f"exec:{shlex.quote(sys.executable)} -S program.py"
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("command", COMMANDS)
 def test_every_command_runs_a_function_in_a_file(command, capsys):
     status = 1 if command == "review" else 0  # the gangs of the example can deadlock
@@ -70,6 +71,7 @@ def test_every_command_runs_a_function_in_a_file(command, capsys):
     assert "scheduler.py:smallest_first" in json.dumps(json.loads(capsys.readouterr().out))
 
 
+@pytest.mark.extended(only=["registered", "file-schedule"])
 @pytest.mark.parametrize("command", COMMANDS)
 @pytest.mark.parametrize("policy", [f"{__file__}:place_all", "registered"], ids=["file", "registered"])
 def test_every_command_refuses_an_exceeded_quota(command, policy, capsys, monkeypatch):
@@ -79,6 +81,7 @@ def test_every_command_refuses_an_exceeded_quota(command, policy, capsys, monkey
     assert "maximum of 4" in capsys.readouterr().err
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("command", COMMANDS)
 def test_a_crash_names_the_line_and_saves_the_input(command, capsys):
     Path("mine.py").write_text("def f(cluster):\n    print('noise')\n    return {}['gpu']\n")

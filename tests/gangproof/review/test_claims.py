@@ -595,7 +595,7 @@ def test_a_copy_of_a_node_has_its_devices(tmp_path, capsys):
     assert [len(each["nodes"]) for each in json.loads(capsys.readouterr().out)["gangs"]] == [3]
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_every_command_takes_claims(system, tmp_path, capsys):
     objects = [NODES, GPUS, claim_template(), storage_class(), bound(zones="ab"), csi_node("n1", 3), csi_node("n2", 3)]

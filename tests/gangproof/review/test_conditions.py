@@ -97,7 +97,7 @@ def test_a_sample_run_ends_one_job_at_a_time_and_counts_who_was_left_waiting(tmp
         assert {len(each.subjects) for each in actions if each.event is Event.FINISH} == {1}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_gang_behind_evicted_jobs_starts_provided_that_they_end(tmp_path):
     nodes = [host(f"n{i}", 2) for i in range(14)]
     victims = [group(f"low-{i}", 2, nodes=[f"n{i}", f"n{(i + 1) % 14}"]) for i in range(14)]

@@ -90,6 +90,7 @@ def test_an_admitted_gang_is_an_answer(capsys: pytest.CaptureFixture[str]) -> No
     assert sum(each["count"] for each in said["placements"]) == 6
 
 
+@pytest.mark.extended
 def test_a_gang_that_starts_only_after_a_timeout_is_not_admitted(capsys: pytest.CaptureFixture[str]) -> None:
     status, said, _ = answer(capsys, "explain-pending", str(EXAMPLE), "hourly-report")
     (own,) = said["pending"]
@@ -103,6 +104,7 @@ def test_a_share_blocks_a_gang_that_fits_the_nodes(capsys: pytest.CaptureFixture
     assert (own["code"], own["outlook"], own["details"]["deserved"]) == ("fair_share", "stuck", 4800)
 
 
+@pytest.mark.extended
 def test_without_a_gang_all_are_summarised(capsys: pytest.CaptureFixture[str]) -> None:
     files = sorted(map(str, (EXAMPLE.parent / "volcano-weights/before").glob("*.yaml")))
     status, said, _ = answer(capsys, "explain-pending", *files)

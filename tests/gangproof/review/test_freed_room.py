@@ -50,6 +50,7 @@ def test_a_victim_that_returns_and_preempts_may_keep_the_room(tmp_path, has_kueu
     assert every_gang_starts(path) is (Verdict.VIOLATED if freed == 1 else Verdict.HOLDS)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("has_kueue", [False, True])
 def test_a_service_that_wins_the_race_keeps_a_job_waiting(tmp_path, has_kueue):
     polite = job("polite", pods=1, cpu=1, priority="polite")

@@ -111,6 +111,7 @@ def test_a_job_behind_a_gated_one_is_unknown(answers):
     assert answers(cluster("kubernetes gangs", *steps)) == ("UNKNOWN", {"d": "external", "w": "unknown"})
 
 
+@pytest.mark.extended(cases=4)
 @pytest.mark.parametrize("setup", SETUPS)
 @pytest.mark.parametrize("is_live", [False, pytest.param(True, marks=pytest.mark.slow)])
 def test_stages_need_room_only_one_at_a_time(tmp_path, setup, is_live):

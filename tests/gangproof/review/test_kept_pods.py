@@ -32,7 +32,7 @@ def mpi_job(version="v2beta1", **more):
     return [obj(f"kubeflow.org/{version}", "MPIJob", "m", spec={"mpiReplicaSpecs": roles, **more})]
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     ("objects", "setting", "outlook"),
     [

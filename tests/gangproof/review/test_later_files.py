@@ -71,7 +71,8 @@ def answers(*files):
     return {name: answer for name, answer in pending.items() if "unrelated" not in name}, report.starting, overdue
 
 
-@pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.extended) for seed in range(2, 12))])
+@pytest.mark.extended(cases=8)
+@pytest.mark.parametrize("seed", range(12))
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_a_later_unrelated_object_changes_no_answer(system, seed, tmp_path):
     rng = random.Random(f"{system} {seed}")

@@ -200,6 +200,7 @@ def test_a_refusal_names_the_pod_that_it_assumes_to_stay(tmp_path, size, is_name
     assert ("blocker" in diagnosis.advice) == is_named
 
 
+@pytest.mark.extended
 def test_a_review_shows_the_fix_that_it_wrote_for_a_gang_that_only_waits(tmp_path):
     path = written(tmp_path / "cluster.json", [node(4), BATCH, queue("a"), volcano_job("train", 4)])
     answer = str(gangproof.review_cluster(path, fixes=tmp_path / "fixes"))

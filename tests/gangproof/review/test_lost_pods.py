@@ -95,7 +95,7 @@ def test_nothing_waits_for_work_that_loses_a_pod_it_needs(tmp_path, kind, setup)
     check_the_next_job(tmp_path, kind, setup, "terminating")
 
 
-@pytest.mark.extended(cases=2)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("kind", KINDS)
 def test_nor_for_any_kind_that_has_lost_one(tmp_path, kind):
     for setup in SETUPS:

@@ -87,6 +87,7 @@ def test_a_quota_limits_the_number_of_objects(tmp_path, objects, expected):
     assert outlooks(written(tmp_path / "c.json", [node(4), *objects])) == expected
 
 
+@pytest.mark.extended
 def test_a_fix_raises_the_number_of_objects(tmp_path):
     path = written(tmp_path / "c.json", [node(4), hard(**{"count/jobs.batch": "1"}), [job(name, 1) for name in "abc"]])
     review_cluster(path, fixes=tmp_path / "fixes", output=tmp_path / "page.html")
@@ -130,6 +131,7 @@ def test_a_soft_gang_that_never_fits_runs_in_part(tmp_path):
     assert "runs 4 pods" in printed(simulate_cluster(path))
 
 
+@pytest.mark.extended
 def test_an_order_of_events_stays_within_the_quota(tmp_path):
     jobs = [queued(pytorch(name, 3, 0)[0]) for name in "ab"]
     report = explain_pending(written(tmp_path / "c.json", [node(8), kueue_queues(), resource_quota(4), jobs]))

@@ -78,6 +78,7 @@ def visit(browser: Browser, pages: dict[str, str], tmp_path: Path) -> Iterator[V
     assert noise == []
 
 
+@pytest.mark.slow
 def test_a_link_opens_its_section(visit: Visit) -> None:
     page = visit("plain", unfold=False)
     assert (page.locator(".deadlock .member").count(), page.is_visible("#check-1 .run")) == (2, False)
@@ -97,6 +98,7 @@ def test_the_slider_shows_the_difference_of_each_step(visit: Visit, plain: Revie
         assert sorted(check.locator(".gantt div.now").all_inner_texts()) == sorted(str(v) for _, v in changed.values())
 
 
+@pytest.mark.slow
 def test_keyboard_and_mouse_move_one_cursor(visit: Visit) -> None:
     page = visit("long trace")
     last = int(page.inner_text("#check-1 output").split()[-1])
@@ -115,6 +117,7 @@ def test_keyboard_and_mouse_move_one_cursor(visit: Visit) -> None:
     assert page.inner_text("#check-1 output") == f"Step 2 of {last}"
 
 
+@pytest.mark.slow
 def test_an_arrow_runs_from_the_gang_to_its_node(visit: Visit, plain: Review) -> None:
     check = visit("plain").locator("#check-1")
     arrow = check.locator(".now .arrow").bounding_box()
@@ -123,6 +126,7 @@ def test_an_arrow_runs_from_the_gang_to_its_node(visit: Visit, plain: Review) ->
     assert [arrow["x"], arrow["x"] + arrow["width"]] == pytest.approx([h["x"] + h["width"] / 2 for h in heads], abs=2)
 
 
+@pytest.mark.slow
 def test_each_counterexample_has_its_own_cursor(visit: Visit) -> None:
     page = visit("plain")
     ends = [text.split()[3] for text in page.locator(".player output").all_inner_texts()]
@@ -150,6 +154,7 @@ def test_a_phone_does_not_scroll_sideways(visit: Visit, name: str) -> None:
     assert page.locator("a:not([download])").evaluate_all("all => all.every(a => document.querySelector(a.hash))")
 
 
+@pytest.mark.slow
 def test_paper_gets_everything_and_no_controls(visit: Visit) -> None:
     page = visit("long trace", width=688)  # A4 within its margins
     page.get_by_role("slider").first.fill("0")
@@ -167,6 +172,7 @@ def test_paper_gets_everything_and_no_controls(visit: Visit) -> None:
     assert page.locator("tr.later").last.evaluate("e => getComputedStyle(e).opacity") == "1"
 
 
+@pytest.mark.slow
 def test_without_scripts_the_run_can_be_read(visit: Visit) -> None:
     page = visit("plain", unfold=False, java_script_enabled=False)
     for heading in page.locator(".fold > summary").all():
@@ -176,6 +182,7 @@ def test_without_scripts_the_run_can_be_read(visit: Visit) -> None:
     assert page.is_visible("tr[data-step='6']")
 
 
+@pytest.mark.slow
 def test_every_row_of_a_large_cluster_can_be_found_and_sorted(visit: Visit, pages: dict[str, str]) -> None:
     nodes = tuple(Node(f"node-{i}", Resources(vcore=1000 * (1 + i % 12))) for i in range(2000))
     leaves = tuple(Queue(f"root.team-{i}") for i in range(100))
@@ -197,6 +204,7 @@ def written(folder: Path, *paths: Path, **options: object) -> str:
     return (folder / "written.html").read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("newline", ["\n", "\r\n"])
 def test_every_patch_that_the_browser_saves_applies_in_full(visit, pages, tmp_path, newline) -> None:
     cluster = shutil.copytree(EXAMPLES / "stuck-gangs", tmp_path / "cluster")
@@ -218,6 +226,7 @@ def test_every_patch_that_the_browser_saves_applies_in_full(visit, pages, tmp_pa
     assert gangproof.review_cluster(tmp_path / "copy-0")["no_deadlock"]
 
 
+@pytest.mark.slow
 def test_the_patch_that_is_copied_from_the_page_ends_the_deadlock(visit, pages, tmp_path) -> None:
     cluster = shutil.copytree(EXAMPLES / "stuck-gangs", tmp_path / "cluster")
     pages["stuck"] = written(tmp_path, cluster)
@@ -233,10 +242,12 @@ def test_the_patch_that_is_copied_from_the_page_ends_the_deadlock(visit, pages, 
     assert any("kubectl patch" in text for text in for_cluster)
 
 
+@pytest.mark.slow
 def test_a_gang_waits_for_all_that_it_lacks(visit) -> None:
     assert "3 more pods (6 CPUs)" in visit("long trace").locator(".awaited").first.inner_text()
 
 
+@pytest.mark.slow
 def test_a_timeline_fades_exactly_the_later_steps(visit) -> None:
     check = visit("long trace").locator("#check-1")
     check.get_by_role("slider").fill("2")
@@ -250,6 +261,7 @@ def test_a_timeline_fades_exactly_the_later_steps(visit) -> None:
     }
 
 
+@pytest.mark.slow
 def test_without_jobs_the_tables_have_gpus_and_no_invented_amount(visit, pages, tmp_path) -> None:
     pages["planned"] = written(tmp_path, EXAMPLES / "stuck-gangs" / "queues.yaml", nodes="2:gpu=8", draws=1)
     page = visit("planned")
@@ -258,6 +270,7 @@ def test_without_jobs_the_tables_have_gpus_and_no_invented_amount(visit, pages, 
     assert not re.search(r"\b10,?000\b|\b100 ?Ti|102,?400", page.text_content("main"))
 
 
+@pytest.mark.slow
 def test_a_violation_in_the_snapshot_says_that_it_has_no_run(visit, pages, tmp_path) -> None:
     pages["stuck"] = written(tmp_path, EXAMPLES / "stuck-gangs")
     page = visit("stuck")
@@ -286,6 +299,7 @@ def long_run(tmp_path_factory: pytest.TempPathFactory) -> str:
     return written(folder, saved(folder, [*kube_scheduler(pods="40"), *gpu_nodes(40)]), draws=1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["long run", "long trace"])
 def test_a_narrow_window_breaks_no_word_of_a_table(visit, pages, long_run, name) -> None:
     pages["long run"] = long_run
@@ -295,6 +309,7 @@ def test_a_narrow_window_breaks_no_word_of_a_table(visit, pages, long_run, name)
     assert page.evaluate("document.documentElement.scrollWidth") <= 640
 
 
+@pytest.mark.slow
 def test_a_long_timeline_keeps_its_labels_and_the_arrow_keys(visit, pages, long_run) -> None:
     pages["long run"] = long_run
     page = visit("long run", width=640)

@@ -54,8 +54,9 @@ def full(system):
     return [machine("n1", "a", 2), *settings(system, 2), *created_gang(system, "old", ["n1", "n1"])]
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.extended) for seed in range(1, 12))])
+@pytest.mark.extended(cases=12)
 @pytest.mark.parametrize("system", SYSTEMS)
+@pytest.mark.parametrize("seed", range(12))
 def test_a_policy_that_matches_no_future_request_changes_no_answer(system, seed):
     rng = random.Random(f"{system} {seed}")
     objects = [machine("n1", "a", rng.randint(2, 4)), *settings(system, rng.randint(2, 5))]
@@ -122,7 +123,7 @@ def test_policies_with_the_same_effects_share_a_caveat():
     assert [caveat.gang for caveat in cluster.caveats if "Policy" in caveat.subject] == ["default/g", "default/old"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_fix_is_kept_under_the_condition_that_the_policy_admits_the_gangs(tmp_path):
     example = Path(__file__).parents[3] / "examples/stuck-gangs"
     [plain] = find_fixes(example, quick=True).problems[0].fixes

@@ -28,6 +28,7 @@ def test_lint_has_a_row_for_each_finding():
     assert list(rows["rule"]) == ["leaves-starve-each-other"]
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("names", [["stranded-gpus"], ["volcano-weights/before", "volcano-weights/after"]])
 def test_the_comment_and_the_page_name_no_option(names, tmp_path):
     result = gangproof.review_cluster(*(EXAMPLES / name for name in names), output=tmp_path / "page.html")

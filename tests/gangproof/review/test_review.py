@@ -68,7 +68,7 @@ def cluster(**changes: object) -> Cluster:
     return Cluster(**{**values, **changes})  # type: ignore[arg-type]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_review_of_the_example(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     page = tmp_path / "report.html"
     assert run(["review", str(EXAMPLE), "-o", str(page), "--json"]) == 1
@@ -99,6 +99,7 @@ def test_a_check_in_a_review_has_the_keys_of_check() -> None:
     assert set(check["required"]) - set(inside["required"]) == {"checkpoint"}
 
 
+@pytest.mark.extended
 def test_names_are_escaped() -> None:
     gang = Application(HOSTILE, "root.batch", (TaskGroup(HOSTILE, 2, Resources(vcore=1000)),))
     hostile = cluster(
@@ -118,13 +119,13 @@ def with_quota(cores: int) -> Subject:
     )
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_trace_of_a_deadlock_ends_with_the_quota_used_up() -> None:
     (found,) = build(with_quota(4)).checks[0].counterexamples
     assert sum(count for cell, count in found.trace.last.items() if cell.startswith("placeholders[")) == 4
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_raising_a_quota_is_no_regression() -> None:
     reviews = [build(with_quota(cores)) for cores in range(3, 10)]
     # Three gangs of three can hold six cores without any of them being whole.
@@ -155,6 +156,7 @@ def test_a_caveat_of_the_input_is_on_every_verdict() -> None:
     assert render(found).count("Note on gang-0: unseen-claim") == len(found.checks) + 1  # also in the summary
 
 
+@pytest.mark.slow
 @settings(max_examples=example_count(40))
 @given(clusters())
 def test_pictures_show_every_node_once(any_cluster: Cluster) -> None:
@@ -180,6 +182,7 @@ def test_amounts_read_as_people_write_them(resource: str, amount: int, shown: st
     assert show_amount(resource, amount) == shown
 
 
+@pytest.mark.extended
 def test_one_deadlock_is_one_thing_to_act_on() -> None:
     found = review(ROOT / "examples" / "stuck-gangs")
     violated = [check for check in found.checks if check.outcome is Outcome.VIOLATED]

@@ -76,6 +76,7 @@ def test_two_parts_are_one_input() -> None:
         assert [subject.inputs for subject in read_one_or_two(parts)] == [tuple(parts)]
 
 
+@pytest.mark.slow
 def test_a_change_of_the_scheduler_configuration_is_a_difference(tmp_path: Path) -> None:
     found = changes(review(AFTER), review(edited(AFTER, tmp_path, "scheduler.yaml", "1.5", "1.2")))
     assert [(c.name, c.after) for c in found.settings] == [("scheduler: overcommit overcommit-factor", "1.2")]

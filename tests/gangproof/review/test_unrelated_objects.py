@@ -490,6 +490,7 @@ def test_an_unreadable_admission_policy_is_a_doubt_and_no_error(tmp_path):
     assert outlook(read(tmp_path, "volcano", *busy("volcano", 1, 0, 2), policy, binding)) is Outlook.UNKNOWN
 
 
+@pytest.mark.extended
 @given(st.lists(st.tuples(st.integers(0, 9), st.integers(0, 3)), max_size=6), st.integers(0, 6))
 def test_no_pods_that_fit_a_node_use_more_than_the_bound(pods, gpus):
     sizes = Counter(Resources({"cpu": cpu, "gpu": gpu}) for cpu, gpu in pods)

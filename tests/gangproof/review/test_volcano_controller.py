@@ -50,6 +50,7 @@ def after_5m(action="AbortJob", event="PodPending"):
     return [{"event": event, "action": action, "timeout": "5m"}]
 
 
+@pytest.mark.extended(cases=4)
 @pytest.mark.parametrize(
     ("policies", "seconds"),
     [

@@ -470,6 +470,7 @@ def test_both_sides_of_a_deadlock_are_stuck_although_one_starts_after_the_timeou
     assert any(step.startswith("delete gang vision") for step in steps)
 
 
+@pytest.mark.extended
 def test_a_namespace_quota_annotation_is_raised(tmp_path: Path) -> None:
     text = "partitions: [{name: default, placementrules: [{name: tag, value: namespace, create: true}], queues: [%s]}]"
     conf = obj("v1", "ConfigMap", "yunikorn-configs", data={"queues.yaml": text % "{name: root, submitacl: '*'}"})

@@ -45,6 +45,7 @@ def switchable():
     return driver
 
 
+@pytest.mark.slow
 def test_a_failure_is_tried_first_until_it_is_repaired(use_settings):
     use_settings(database=(database := InMemoryExampleDatabase()))
     driver = switchable()
@@ -109,6 +110,7 @@ def test_a_test_of_hypothesis_keeps_its_budget_and_its_database(monkeypatch):
     assert calls == [{"seed": 0, "apps": 3}]
 
 
+@pytest.mark.slow
 def test_only_the_assertion_follows_the_forced_seed(monkeypatch):
     plain = gangproof.fuzz_driver("gang", Driver, apps=3, inputs=300)
     assert assert_conforms("gang", Driver, apps=3, inputs=300).covered == plain.covered

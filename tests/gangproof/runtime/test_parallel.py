@@ -63,11 +63,13 @@ def test_the_parent_does_the_work_of_a_lost_worker(mishap, monkeypatch):
     assert mapped(square, range(12)) == [number**2 for number in range(12)]
 
 
+@pytest.mark.extended
 def test_what_pickle_refuses_stays_in_the_parent():
     assert [result() for result in mapped(lambda number: lambda: number, range(5))] == list(range(5))
     assert mapped(lambda item: item(), [lambda: 1, lambda: 2]) == [1, 2]
 
 
+@pytest.mark.extended
 def test_large_items_and_results_do_not_block_each_other():
     items = [bytes([number]) * 2_000_000 for number in range(6)]
     assert mapped(lambda item: item, items) == items

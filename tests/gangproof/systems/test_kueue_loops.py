@@ -112,7 +112,7 @@ def before_the_last_arrival(folder: str) -> Objects:
     return objects
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["oversized-head-before", "equal-shares-before", "ring-without-fair-sharing-before"])
 @pytest.mark.parametrize("read", [objects_of, before_the_last_arrival])
 @pytest.mark.parametrize("folder", RUNS)
 def test_the_first_line_names_a_loop_just_if_kueue_has_one(folder, read, tmp_path):
@@ -140,6 +140,7 @@ def ring_beside_a_fourth_job() -> Objects:
     return objects
 
 
+@pytest.mark.extended
 def test_a_loop_that_ends_with_other_work_is_a_problem_although_every_check_holds(tmp_path):
     answer = Commands(tmp_path, ring_beside_a_fourth_job()).json("review")
     members = ["default/high", "default/low", "default/middle"]
@@ -148,7 +149,7 @@ def test_a_loop_that_ends_with_other_work_is_a_problem_although_every_check_hold
     assert [each["gangs"] for each in answer["actions"]] == [members]
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["explain-pending", "what-if"])
 @pytest.mark.parametrize("command", ["review", "explain-pending", "what-if"])
 def test_a_search_for_loops_that_gives_up_is_no_pass(command, tmp_path, monkeypatch):
     objects = objects_of(RING)
@@ -160,6 +161,7 @@ def test_a_search_for_loops_that_gives_up_is_no_pass(command, tmp_path, monkeypa
     assert commands.status != 0
 
 
+@pytest.mark.extended(only=["unevenly"])
 @pytest.mark.parametrize("objects", [ring_beside_a_fourth_job(), before_the_last_arrival(UNEVEN)], ids=[RING, UNEVEN])
 def test_the_named_change_ends_the_loop(objects, tmp_path):
     (loop,) = Commands(tmp_path, objects).json("explain-pending")["loops"]
@@ -168,6 +170,7 @@ def test_the_named_change_ends_the_loop(objects, tmp_path):
     assert Commands(tmp_path, objects).json("review")["loops"] == []
 
 
+@pytest.mark.slow
 def test_the_loops_of_two_cohorts_are_counted_apart(tmp_path):
     objects = objects_of(RING)
     for each in objects_of(RING):
@@ -186,6 +189,7 @@ def test_the_loops_of_two_cohorts_are_counted_apart(tmp_path):
     assert "2 eviction loops" in commands.headline("explain-pending", "default/high")
 
 
+@pytest.mark.extended
 def test_no_command_promises_a_start_that_depends_on_the_order_of_victims(tmp_path):
     commands = Commands(tmp_path, before_the_last_arrival(UNEVEN))
     (asked,), (pending,) = commands.json("what-if")["gangs"], commands.json("explain-pending")["pending"]
@@ -196,6 +200,7 @@ def test_no_command_promises_a_start_that_depends_on_the_order_of_victims(tmp_pa
     assert "default/small" in loop["condition"]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("quota", "is_open"), [(0, False), (5, True)])
 def test_many_victims_matter_only_if_their_queue_stops_borrowing_before_the_last(quota, is_open, tmp_path):
     objects = objects_of(UNEVEN)
@@ -233,6 +238,7 @@ def test_without_priority_sorting_the_victim_of_a_borrower_queues_by_its_evictio
     assert {each["application"] for each in quotas} == {f"default/{first}"}
 
 
+@pytest.mark.extended
 def test_a_comparison_names_the_loop_that_a_change_brings(tmp_path):
     objects, before = objects_of(RING), tmp_path / "before.yaml"
     commands = Commands(tmp_path, objects)

@@ -76,6 +76,7 @@ def test_nothing_is_promised_to_gangs_that_reservations_can_keep_from_their_last
     assert [text for _, grade, text in score.grades(recording) if grade in ("wrong", "contradicted")] == []
 
 
+@pytest.mark.extended
 def test_work_in_an_eviction_loop_may_finish():
     (recording,) = (each for each in RECORDINGS if each["id"] == BEHIND_A_LOOP)
     answer = score.ask("explain-pending", recording["snapshot"])

@@ -63,6 +63,7 @@ def load(tmp_path):
     return load
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("tag", "outlook"), [("v1.13.0", "unknown"), ("v1.10.0", "unknown"), ("v1.15.0", "wait")])
 def test_the_release_matters_for_a_gang_that_evicts_only_after_other_work_ends(tag, outlook, load):
     def running(name, queue, **more):
@@ -83,6 +84,7 @@ def test_the_release_matters_for_a_gang_that_evicts_only_after_other_work_ends(t
     assert verify(cluster)[Question.NEVER_STARTS].verdict is (Verdict.HOLDS if outlook == "wait" else Verdict.UNKNOWN)
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(
     ("tag", "fix"),
     [("v1.13.0", "1.14.2"), ("v1.14.1-amd64", "1.14.2"), ("v1.14.2", ""), ("v1.15.0", ""), ("latest", "")],

@@ -10,7 +10,7 @@ from tests.helpers.paths import ROOT
 EXAMPLES = ROOT / "examples"
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("spec", "file"),
     [("gang", "gang-log/queue.jsonl"), ("kubernetes pods=2 nodes=2 misfits=0", "logs/kubernetes.json")],

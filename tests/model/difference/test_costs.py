@@ -1,5 +1,6 @@
 """The most calls of an action in one run."""
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -13,6 +14,7 @@ from tests.helpers.samples import example_count
 from tests.helpers.specs import max_apps, spark_queue
 
 
+@pytest.mark.extended
 def test_the_action_that_closes_a_loop_leads():
     assert difference(spark_queue.after(), spark_queue.few_restarts()).costs[0] == ("restart", (None, 1))
     found = difference(max_apps.before(apps=3, limit=1), max_apps.after(apps=3, limit=1))
@@ -33,6 +35,7 @@ def counted(machine, action):
     return None if most == len(STATES) else most
 
 
+@pytest.mark.extended
 @settings(max_examples=example_count(30, full=600), deadline=None)
 @given(changed_tables(), st.sampled_from(ACTIONS))
 def test_the_figures_are_those_of_a_counter_in_the_spec(tables, action):
@@ -40,6 +43,7 @@ def test_the_figures_are_those_of_a_counter_in_the_spec(tables, action):
     assert difference(old, new).most_calls[action] == (counted(old, action), counted(new, action))
 
 
+@pytest.mark.extended
 def test_a_spec_with_many_actions_agrees_with_check():
     design = gangproof.machine("yunikorn:design")
     figures = {name: most for name, (most, _) in difference(design, design).most_calls.items() if most}

@@ -3,6 +3,7 @@
 from collections import deque
 
 import numpy as np
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -41,6 +42,7 @@ def first_witness(leader, follower):
     return None
 
 
+@pytest.mark.extended
 @settings(max_examples=example_count(40, full=600), deadline=None)
 @given(changed_tables())
 def test_the_witness_is_the_first_of_a_plain_search(tables):
@@ -50,6 +52,7 @@ def test_the_witness_is_the_first_of_a_plain_search(tables):
         assert (inclusion.trace and [step.call for step in inclusion.trace.steps]) == expected
 
 
+@pytest.mark.extended
 @settings(max_examples=example_count(15, full=300), deadline=None)
 @given(machines(most_states=200), st.data())
 def test_the_witness_of_a_removed_action_is_a_shortest_one(old, data):

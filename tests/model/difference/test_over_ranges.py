@@ -15,7 +15,7 @@ from gangproof.runtime.errors import UserError
 from model.difference.facts import Fact, FactKind
 from model.difference.over_ranges import symbolic
 from model.difference.property_change import Trend
-from model.language import SpecError, choose, require
+from model.language import SpecError, by_size, choose, require
 from model.parameters.budget import WorkBudget
 from model.parameters.ranges import census
 from model.parameters.ranges.symbolic_build import open_box
@@ -179,13 +179,30 @@ def compare(old, new, only, monkeypatch):
     return {word if isinstance(word, str) else key for (key, word), count in words.items() if count < len(rows)}
 
 
-@pytest.mark.parametrize(
-    "examples", [pytest.param(6, marks=pytest.mark.extended), pytest.param(40, marks=pytest.mark.slow)]
-)
-def test_both_routes_agree_with_a_plain_diff_of_each_set(examples, monkeypatch):
+@pytest.mark.extended
+def test_both_routes_agree_with_a_plain_diff_on_one_change(monkeypatch):
+    always = ("<=", "credit", "limit")
+    lax = {
+        **dict.fromkeys(["stop", "refund", "premise", "after_block"], always),
+        **dict.fromkeys(["goal", "trigger", "end"], ("==", "used", "size")),
+        **dict.fromkeys(["start", "block"], ("<", "used", "limit")),
+        "claim": ("<=", "used", "limit"),
+        "rejects": None,
+        "declares": by_size,
+        "spend": ("-", "credit", "size"),
+        "is_bounded": True,
+        "initial": "limit",
+        "fairness": [(True, True, 0), (False, True, 1)],
+    }
+    strict = lax | {"start": ("<=", ("+", "used", "size"), "limit")}
+    assert {"healed", "broke", "still violated"} <= compare(declared(lax), declared(strict), None, monkeypatch)
+
+
+@pytest.mark.slow
+def test_both_routes_agree_with_a_plain_diff_of_each_set(monkeypatch):
     depending = set()
 
-    @settings(max_examples=examples, phases=[Phase.generate])  # one example takes some seconds
+    @settings(max_examples=40, phases=[Phase.generate])  # one example takes some seconds
     @given(
         recipes,
         recipes,

@@ -23,6 +23,7 @@ NO_WORSE = (Trend.SAME, Trend.BETTER)
 examples = settings(max_examples=example_count(25, full=400), deadline=None)
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(
     ("old", "new", "name", "trend", "calls"),
     [
@@ -45,6 +46,7 @@ def test_a_partial_repair_is_told_from_its_revert(old, new, name, trend, calls):
     assert calls == (failures.added and " ".join(step.action for step in failures.added.trace.steps))
 
 
+@pytest.mark.extended
 def test_a_leak_is_traced_to_the_step_that_differs():
     repaired, leaking = max_apps.first_repair(limit=1), max_apps.after(limit=1)
     added = difference(repaired, leaking)["deadlock_free"].failures.added
@@ -53,6 +55,7 @@ def test_a_leak_is_traced_to_the_step_that_differs():
     assert difference(leaking, repaired).better == ("deadlock_free",)
 
 
+@pytest.mark.extended
 def test_runs_that_a_repair_sets_free_are_no_new_fault():
     found = difference(max_apps.after(limit=1, apps=3), max_apps.first_repair(limit=1, apps=3))
     assert found["limit_is_kept"].trend is not Trend.WORSE
@@ -102,6 +105,7 @@ def test_a_service_that_never_ends_and_actions_that_one_spec_lacks(old, new, tre
     assert difference(service(**old), service(**new))["is_whole"].trend is trend
 
 
+@pytest.mark.extended
 def test_a_call_that_only_comes_earlier_is_not_at_fault():
     slip = gangproof.vary("reservation", instances=2, size=2, quota=3).drop_guard("admit", "fits_quota")
     early = gangproof.vary(slip)
@@ -218,6 +222,7 @@ def test_fairness_for_a_new_action_is_part_of_the_change():
     assert difference(two_loops(exits=2), fair)["ends"].trend in NO_WORSE
 
 
+@pytest.mark.extended
 def test_a_weaker_statement_hides_no_new_fault():
     new = gangproof.vary(spark_queue.before)
 
@@ -246,6 +251,7 @@ def test_a_further_overflow_is_worse():
     assert difference(counter(1), counter(2))["values_in_range"].trend is Trend.BETTER
 
 
+@pytest.mark.extended
 def test_a_limit_is_never_no_worse(monkeypatch):
     found = difference(spark_queue.before(), spark_queue.after(), max_states=30)
     assert (found.outcome, found["promises_fit"].trend, found.most_calls) == (Outcome.UNKNOWN, Trend.UNKNOWN, {})
@@ -254,6 +260,7 @@ def test_a_limit_is_never_no_worse(monkeypatch):
     assert difference(spark_queue.before(), spark_queue.after())["promises_fit"].trend is Trend.UNKNOWN
 
 
+@pytest.mark.extended
 def test_a_story_marks_the_change_from_the_old_spec():
     new = gangproof.vary(spark_queue.hasty_repair)
     new.add_guard("finish", lambda j: new.state.held[j] > 0)
@@ -269,6 +276,7 @@ def sequences(longest):
     return (calls for length in range(longest + 1) for calls in itertools.product(ACTIONS, repeat=length))
 
 
+@pytest.mark.extended
 @examples
 @given(st.one_of(changed_tables(), changed_tables(new_actions=("d",))))
 def test_what_is_better_one_way_is_worse_the_other_way(tables):
@@ -302,6 +310,7 @@ WITH_A_WAY_BACK = Table({(0, "c"): 1, (1, "c"): 3, (3, "b"): 0, (3, "c"): 2}, ba
 WITHOUT_IT = replace(WITH_A_WAY_BACK, steps={(0, "c"): 1, (1, "c"): 3, (3, "c"): 2})
 
 
+@pytest.mark.extended
 @examples
 @given(changed_tables())
 @example((WITH_A_WAY_BACK, WITHOUT_IT))
@@ -356,6 +365,7 @@ def reachable(table, start, avoided=None):
     return found
 
 
+@pytest.mark.extended
 @examples
 @given(changed_tables(), st.sampled_from(("ends", "settles")))
 def test_liveness_is_no_worse_only_if_each_failing_loop_is_an_old_one(tables, name):
@@ -371,6 +381,7 @@ def test_liveness_is_no_worse_only_if_each_failing_loop_is_an_old_one(tables, na
                 assert any(is_failing_loop(old, state, loop, name) for state in olds)
 
 
+@pytest.mark.extended
 @examples
 @given(changed_tables())
 def test_a_spec_is_the_same_as_itself(tables):

@@ -188,6 +188,7 @@ def test_a_dropped_guard_says_that_it_would_have_blocked_the_step():
     assert "could not happen, because: not below_top: place = 59, which is not less than length - 1 = 59" in text
 
 
+@pytest.mark.extended
 def test_a_fold_keeps_a_new_step_and_a_loop_shows_one_without_effect():
     new = gangproof.vary(ladder)
     s, debt = new.state, new.scalar("debt", range(10), init=0)
@@ -223,7 +224,7 @@ def test_of_a_replaced_helper_only_the_added_condition_is_marked():
     assert marks == [True, False]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_design_rule_is_quoted_only_for_the_unchanged_design():
     sizes = {"queues": "two_leaves", "capacity": 3}
     changed = gangproof.vary("yunikorn", **sizes).drop_guard("complete", "is_clean")

@@ -161,7 +161,7 @@ def test_an_invalid_call_is_refused(call: str, told: str) -> None:
     assert told in str(caught.value)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_every_guard_of_the_shipped_specs_can_be_explained() -> None:
     for name in ("gang", "yunikorn", "autoscaled_gang"):
         m = load_spec(name, [])

@@ -258,7 +258,7 @@ def checked_comparisons(machine, **limits):
     return count
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("spec", ["reservation", "coscheduling", "kueue"])
 def test_each_comparison_of_a_mutant_agrees_with_the_interpreter(spec):
     chosen = random.Random(0).sample(list(mutants(spec)), example_count(3, full=5))
@@ -486,6 +486,7 @@ def test_a_loop_has_its_orders_and_shares():
     assert "was_large(last)" in ending(story_of(turns, "large_jobs_stay"))
 
 
+@pytest.mark.extended
 def test_the_headline_belongs_to_the_trace_below_it(capsys):
     for name, words in [("preemption_stops", "a loop of 2 steps"), ("large_jobs_stay", "in step 2")]:
         assert command(["check", f"{__file__}:turns", "--property", name]) == 1
@@ -533,6 +534,7 @@ def test_a_long_run_is_folded_and_loses_no_step(name):
     assert rows[-1].first == len(trace)
 
 
+@pytest.mark.extended
 def test_every_route_tells_the_same_story(capsys, tmp_path):
     spec, fact = (
         f"{__file__}:gate",

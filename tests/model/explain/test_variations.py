@@ -71,6 +71,7 @@ def test_an_inherited_violation_comes_after_the_variations_own():
     assert verdict.first_violation.name == "grows_only_below_two"
 
 
+@pytest.mark.slow
 def test_a_known_violation_of_rays_design_comes_after_the_variations_own():
     design = import_module("specs.ray.design")
     new = gangproof.vary(design.design, instances=2, jobs=2)
@@ -84,6 +85,7 @@ def test_a_known_violation_of_rays_design_comes_after_the_variations_own():
     assert reason_of(verdict).startswith("not_all_nodes_stop")
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("name", ["yunikorn", "ray", "volcano", "kubernetes", "predicate_cache"])
 def test_a_variation_of_an_imported_design_has_a_picture(name):
     new = gangproof.vary(import_module(f"specs.{name}.design").design)

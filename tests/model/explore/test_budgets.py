@@ -86,6 +86,7 @@ def test_a_state_budget_is_exact(golden: breadth_first.Explored) -> None:
             assert how == f"{coverage.budget}; {most:,} states found, complete to depth {depth}"
 
 
+@pytest.mark.extended(cases=6)
 @pytest.mark.parametrize("threads", [1, 2, 4])
 @pytest.mark.parametrize("most", [1000, 4816, 4817, 30_000, 90_427, 90_428])
 def test_a_large_state_budget_is_exact(most: int, threads: int) -> None:
@@ -197,6 +198,7 @@ def test_stop_at_first_without_a_violation() -> None:
     assert explore(gang(), stop_at_first=True).outcome is Outcome.HOLDS
 
 
+@pytest.mark.slow
 def test_progress_is_reported() -> None:
     seen: list[Progress] = []
     verdict = explore(gang(apps=5, size=3, nodes=2, capacity=4, quota=8), progress=seen.append)
@@ -227,6 +229,7 @@ def test_budgets_are_not_negative() -> None:
         explore(gang(), max_states=-1)
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("budget", [{}, {"max_states": 3000}, {"stop_at_first": True}])
 def test_the_number_of_threads_changes_nothing(budget: dict[str, int]) -> None:
     machine = gang(apps=4, size=3, nodes=2, capacity=4, quota=7)

@@ -87,7 +87,7 @@ def test_symmetric_and_plain_searches_do_not_share_code(kept_in: Path) -> None:
     assert counts[0] == counts[2] > counts[1] == counts[3]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_an_unwritable_cache_is_only_a_warning(tmp_path: Path) -> None:
     place = tmp_path / "a-file"
     place.write_text("")

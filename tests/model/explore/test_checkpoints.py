@@ -101,6 +101,7 @@ def test_another_number_of_threads(tmp_path: Path) -> None:
         assert_same(Exploration(machine, threads=then, resume=path), whole)
 
 
+@pytest.mark.slow
 def test_buffers_grow_at_the_same_level_in_every_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     machine, path = gang(apps=5, size=2, nodes=2, capacity=4, quota=8), tmp_path / "run.checkpoint"
     small_buffers = Exploration(machine)

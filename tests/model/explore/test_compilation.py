@@ -231,7 +231,7 @@ def switchboard(actions: int, size: int = 60) -> Machine:
     return m
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_bytecode_grows_linearly_with_the_actions() -> None:
     lines = [len(successors_code(pack(switchboard(n))).words) for n in (20, 40, 80, 160)]
     for less, more in pairwise(lines):

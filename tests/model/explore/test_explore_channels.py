@@ -37,7 +37,7 @@ def bags(contents: int, capacity: int) -> int:
     return sum(math.comb(contents + n - 1, n) for n in range(capacity + 1))
 
 
-@pytest.mark.extended(cases=7)
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(("capacity", "apps", "units"), [(1, 1, 1), (1, 2, 2), (2, 2, 1), (3, 1, 1), (2, 1, 3)])
 @pytest.mark.parametrize("extra", ["", "duplicates", "lossy", "both"])
 def test_a_channel_has_as_many_states_as_contents(capacity: int, apps: int, units: int, extra: str) -> None:

@@ -283,6 +283,7 @@ def test_units_that_are_computed_stay_in_range_or_are_a_fault(units: int) -> Non
 # ---- desugaring
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(
     "build",
     [

@@ -39,7 +39,7 @@ def macos(monkeypatch, tmp_path):
     monkeypatch.setattr(os, "process_cpu_count", os.cpu_count)  # as Python defines it without affinity
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_search_spills_and_keeps_its_arrays_in_place(macos, tmp_path):
     spilled = Exploration(gang(**MEDIUM), max_memory=6 << 20, spill=tmp_path)
     whole = Exploration(gang(**MEDIUM))

@@ -123,9 +123,8 @@ def test_larger_batches_of_a_large_level() -> None:
     assert widest(found.search)[0] > batches._PARTS * batches._TIMES * expansion._BATCH_STATES
 
 
-@pytest.mark.parametrize(
-    "threads", [2, pytest.param(1, marks=pytest.mark.slow), pytest.param(4, marks=pytest.mark.slow)]
-)
+@pytest.mark.slow
+@pytest.mark.parametrize("threads", [2, 1, 4])
 @pytest.mark.usefixtures("small_batches")
 def test_resuming_with_another_number_of_threads(tmp_path: Path, threads: int) -> None:
     path = tmp_path / "run.checkpoint"
@@ -139,6 +138,7 @@ def test_resuming_with_another_number_of_threads(tmp_path: Path, threads: int) -
             assert_same(Exploration(fan(20, 80), threads=after, resume=path), whole)
 
 
+@pytest.mark.slow
 def test_resuming_a_wide_level(tmp_path: Path) -> None:
     path = tmp_path / "run.checkpoint"
     whole = Exploration(fan(128, 127), threads=1)

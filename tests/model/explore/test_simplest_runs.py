@@ -129,6 +129,7 @@ def check_many(count: int, most_states: int) -> Counter[str]:
     raise AssertionError
 
 
+@pytest.mark.slow
 def test_no_shortest_run_of_a_random_machine_changes_fewer_cells() -> None:
     seen = check_many(40, 200)
     for what in ("always", "sometimes", "step", "range", "deadlock", "a choice of totals"):
@@ -216,7 +217,7 @@ def test_no_shortest_run_of_gang_changes_fewer_cells(parameters: dict[str, int])
     assert seen["sometimes"] == 1
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("stop_at_first", [False, True])
 @pytest.mark.parametrize("assignments", [["queues=two_leaves"], ["policy=fair", "reject_fair=false"]])
 def test_the_trace_does_not_depend_on_threads(assignments: list[str], stop_at_first: bool) -> None:
@@ -229,6 +230,7 @@ def test_the_trace_does_not_depend_on_threads(assignments: list[str], stop_at_fi
         assert one.properties == two.properties
 
 
+@pytest.mark.slow
 def test_traces_avoid_dropped_states() -> None:
     machine = load_spec("yunikorn", ["edition=design", "queues=two_leaves"])
     for budget in range(100, 900, 100):
@@ -240,6 +242,7 @@ def test_traces_avoid_dropped_states() -> None:
                 assert p.note is None
 
 
+@pytest.mark.slow
 def test_a_trace_that_is_too_costly_to_simplify_has_a_note() -> None:
     exploration = Exploration(load_spec("yunikorn", ["edition=design", "queues=two_leaves"]))
     few = Recovery(exploration.search, most_states=10)

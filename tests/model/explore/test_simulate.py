@@ -64,6 +64,7 @@ def far(length: int = 60, jobs: int = 3) -> Machine:
     return m
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("threads", [2, 3, 7])
 def test_results_depend_on_the_seed_but_not_on_threads(threads: int) -> None:
     machine = gang(apps=3, size=3, nodes=2, capacity=4, quota=7)

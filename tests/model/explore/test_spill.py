@@ -74,7 +74,7 @@ def test_tables_alone_exceed_the_budget(tmp_path: Path) -> None:
     assert run.verdict.coverage.budget == f"memory budget of {3 << 20:,} bytes ran out"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_checkpoint_of_spilled_states(tmp_path: Path, whole: Exploration) -> None:
     path, budget, asked = tmp_path / "run", 9 << 20, 0
 
@@ -91,6 +91,7 @@ def test_a_checkpoint_of_spilled_states(tmp_path: Path, whole: Exploration) -> N
         assert_same(again, whole)
 
 
+@pytest.mark.extended
 def test_a_full_disk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def full(*arguments: object) -> int:
         raise OSError(28, "No space left on device")

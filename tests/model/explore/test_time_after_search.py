@@ -90,6 +90,7 @@ def test_a_long_witness_is_skipped_after_the_time_limit() -> None:
     assert goal.note == "the trace was not built: time limit of 60 s ran out"
 
 
+@pytest.mark.extended
 def test_the_coverage_report_is_partial_after_the_time_limit() -> None:
     whole = Exploration(ladder(20), time_limit=60)
     late(whole)

@@ -72,7 +72,7 @@ def test_what_is_not_supported_is_refused_with_its_line() -> None:
         translate([unsupported], {})
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.skipif(platform.machine() != "x86_64", reason="names processors of x86-64")
 @pytest.mark.parametrize("processor", ["x86-64", "x86-64-v2"])
 def test_processors_with_narrower_vectors(processor: str) -> None:

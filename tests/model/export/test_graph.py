@@ -102,7 +102,7 @@ def check_merged(machine: Machine, texts: list[str]) -> Merged:
     return graph
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @settings(max_examples=example_count(25), deadline=None, suppress_health_check=SLOW_TO_DRAW)
 @given(machines(200), st.data())
 def test_merged_graphs_of_random_machines(machine: Machine, data: st.DataObject) -> None:

@@ -137,7 +137,7 @@ def test_only_some_claims() -> None:
     assert "holds_node_capacity = false" in text
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_names_that_mean_something_to_spin() -> None:
     m = Machine("odd names")
     m.sort(App, names=["end", "driver #1", "init"])

@@ -71,7 +71,7 @@ def in_raw_variables(machine: Machine, states: Sequence[State]) -> dict[str, Any
 MACHINES = [("gang", []), ("yunikorn", []), ("composite", []), ("ray", []), (CHANNELS, [])]
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(("spec", "given"), MACHINES)
 def test_a_run_round_trips(spec: str, given: list[str]) -> None:
     machine = load_spec(spec, given)
@@ -175,7 +175,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
     assert "the JSON is nested too deeply" in capsys.readouterr().err
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(("spec", "given"), MACHINES)
 def test_itf_py_reads_it(spec: str, given: list[str]) -> None:
     """What another reader of the format has read, and written, is the same run."""

@@ -33,9 +33,9 @@ def answers_of(routes, count, folder, *, is_seeded):
 
 @pytest.mark.extended
 @pytest.mark.parametrize(
-    "count", [pytest.param(60, marks=pytest.mark.extended), pytest.param(1000, marks=pytest.mark.slow)]
+    "count",
+    [20, pytest.param(60, marks=pytest.mark.slow), pytest.param(1000, marks=[pytest.mark.slow, pytest.mark.subset(0)])],
 )
-@pytest.mark.subset(0)
 def test_the_explorer_the_provers_and_certificates(count, tmp_path):
     answers = answers_of(OWN_ROUTES, count, tmp_path, is_seeded=count < 100)
     assert answers["certificate verified"] > count // 2

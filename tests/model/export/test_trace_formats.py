@@ -96,7 +96,7 @@ def test_itf_reads_back(machine: Machine) -> None:
         assert Semantics(machine).replay(back) is None
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @settings(max_examples=example_count(20), deadline=None, suppress_health_check=SLOW_TO_DRAW)
 @given(machines(200) | live_machines(100))
 def test_itf_of_random_machines_reads_back(machine: Machine) -> None:
@@ -143,7 +143,7 @@ def well_formed(text: str) -> list[str]:
     return lines
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_sequence_diagram() -> None:
     machine = load_spec("yunikorn", TWO_LEAVES)
     trace = next(t for p in explore(machine).properties if p.name == "no_starving_gangs" and (t := p.trace) is not None)

@@ -152,6 +152,7 @@ def counts_one_more(base):
     return Variation(base).replace_helper("used", lambda old: old() + 1)
 
 
+@pytest.mark.slow
 def test_a_replaced_helper_applies_to_other_variations_in_either_order():
     one, other = adds_a_restart(counts_one_more(pool())), counts_one_more(adds_a_restart(pool()))
     assert digest(one) == digest(other) == digest(combine(pool(), adds_a_restart, counts_one_more))
@@ -180,6 +181,7 @@ def test_diff_reports_a_property_that_a_helper_redefines():
     assert changed["within_limit"].new.outcome is Outcome.VIOLATED
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(
     ("name", "function", "message"),
     [
@@ -276,6 +278,7 @@ def test_a_write_is_replaced_by_its_variable_cell_or_line():
         new.replace_write("stop", "phase", lambda: 1)
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(
     ("first", "second", "subject"),
     [
@@ -442,6 +445,7 @@ def test_two_threads_read_bodies_at_the_same_time():
         assert list(threads.map(build, (1, 2))) == [build(1, int), build(2, int)]
 
 
+@pytest.mark.slow
 def test_variations_of_one_machine_are_built_and_checked_in_several_threads():
     base = pool()
 

@@ -82,13 +82,13 @@ def gives_a_python_value(value, operation):
         return False
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=10)
 @pytest.mark.parametrize("value", VALUES)
 def test_no_operator_gives_a_python_value(value):
     assert [operation for operation in OPERATIONS if gives_a_python_value(value, operation)] == []
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=10)
 @pytest.mark.parametrize("value", VALUES)
 def test_every_other_attribute_is_refused(value):
     attributes = [name for name in dir(evaluated(value, "v")) if re.match("[a-z]", name)]
@@ -101,7 +101,7 @@ def test_every_other_attribute_is_refused(value):
 NEVER_NONE = ("mode", "choose(Mode)", "j", "team[j]", "root", "argmin(Job, lambda k: held[k])")
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=10)
 @pytest.mark.parametrize("value", [*VALUES, "when(free > 0)"])
 def test_in_plain_python_only_what_holds_in_every_state_is_a_python_value(value):
     certain = {"v == None": False, "v == v": True} | ({"bool(v)": True} if value in NEVER_NONE else {})

@@ -234,7 +234,7 @@ def test_a_helper_in_a_small_spec(load, use, place):
     assert small(load, place, LIMIT + code, guard, RAISED, {"3 + extra": "4 + extra"}) == expected
 
 
-@pytest.mark.extended(cases=8)
+@pytest.mark.extended(cases=4)
 @pytest.mark.parametrize("place", ["function", "module"])
 @pytest.mark.parametrize("use", ENUM_USES)
 def test_an_enum_in_a_small_spec(load, use, place):
@@ -297,6 +297,7 @@ def test_code_that_is_too_long_to_read_is_refused(load, monkeypatch):
     assert small(load, "module", LIMIT + "bound = limit()", "held[j] < bound", RAISED, {}) == REFUSED
 
 
+@pytest.mark.extended(cases=4)
 @pytest.mark.parametrize(
     ("code", "guard", "change", "edits"),
     [
@@ -359,6 +360,7 @@ def test_a_call_that_the_code_does_not_show(load, call):
     assert small(load, "function", code, "held[j] < bound + limit()", RAISED, {"3 + extra": "4"}) == REFUSED
 
 
+@pytest.mark.extended(cases=4)
 @pytest.mark.parametrize(
     "edit",
     [
@@ -473,7 +475,8 @@ def groups_of_helpers():
             yield pytest.param(name, group, marks=mark, id="-".join([name, *(helper for _, helper in group)]))
 
 
-@pytest.mark.subset(12)
+@pytest.mark.extended(only=["predicate_cache"])
+@pytest.mark.subset(20)
 @pytest.mark.parametrize(("name", "group"), list(groups_of_helpers()))
 def test_the_helpers_of_a_design(load, name, group):
     module, tree, helpers = parsed(name)
@@ -494,7 +497,7 @@ def test_the_helpers_of_a_design(load, name, group):
     assert outcome(built(name), variations, edited) == AGREES or may_be_refused
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "helper"), [("yunikorn", "held"), ("ray", "is_listed"), ("volcano", "used"), ("kubernetes", "fits")]
 )

@@ -26,7 +26,7 @@ def test_every_parameter_is_described(chapter, name):
     assert list(Entry.of(word).parameters) == [each for each in inspect.signature(word).parameters if each != "self"]
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=30)
 @pytest.mark.parametrize(("chapter", "name"), WORDS)
 def test_the_example_works_in_the_spec_of_the_page(chapter, name, tmp_path):
     example = Entry.of(getattr(chapter.of, name)).example

@@ -91,6 +91,7 @@ def test_a_spec_is_found_and_checked(file: Path) -> None:
     assert gangproof.check(str(file), jobs=3).outcome is Outcome.HOLDS
 
 
+@pytest.mark.extended
 def test_a_variation_is_checked(file: Path) -> None:
     assert gangproof.check(f"{file}:greedy", jobs=1).outcome is Outcome.VIOLATED
 
@@ -105,6 +106,7 @@ def test_a_wrapper_keeps_the_types_of_borrowed_parameters(file: Path) -> None:
         assert hints_of(checked_parameters(find_function(name)))[parameter] == int | tuple[int, ...]
 
 
+@pytest.mark.extended
 def test_no_module_asks_for_all_annotations() -> None:
     root = Path(gangproof.__file__).parents[1]
     asks = re.compile(r"inspect\.signature\(|= \w+\.__annotations__|\.__annotations__\.")

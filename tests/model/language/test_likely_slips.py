@@ -386,6 +386,7 @@ def test_code_that_means_what_it_says_is_accepted(tmp_path: Path, parts: dict[st
     assert gangproof.machine(write(tmp_path, **parts)[0]).warnings == ()
 
 
+@pytest.mark.extended
 def test_neither_check_nor_prove_holds_until_the_line_is_marked(tmp_path: Path) -> None:
     for comment, expected in (("", Outcome.UNKNOWN), ("# intended", Outcome.HOLDS)):
         spec, _ = write(
@@ -422,7 +423,7 @@ def test_the_checksums_of_the_bundled_specs_are_current() -> None:
     assert _owners.CHECKSUMS.read_text() == derived.checksums(), "run: make generated ONLY=checksums"
 
 
-@pytest.mark.extended(cases=4)
+@pytest.mark.extended(only=["kueue", "predicate"])
 @pytest.mark.parametrize("spec", SHIPPED)
 def test_the_bundled_specs_pass_the_checks_that_a_run_skips(spec: str, request: pytest.FixtureRequest) -> None:
     """Only those checks notice an ``is`` on the state, and have its body translated."""

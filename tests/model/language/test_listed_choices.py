@@ -56,6 +56,7 @@ def test_only_the_options_are_instances(amounts):
     assert len(promela(machine).text) + len(tla(machine).text) < 20_000
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("limit", [999, 1000])
 def test_every_route_agrees(limit, tmp_path):
     answers = Counter()
@@ -80,6 +81,7 @@ def sized(size: int = 3) -> Machine:
     return m
 
 
+@pytest.mark.extended
 def test_a_proof_says_why_an_option_stays_fixed():
     proof = gangproof.prove(sized, any_values=True)
     assert proof.outcome is Outcome.HOLDS

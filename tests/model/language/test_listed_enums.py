@@ -85,6 +85,7 @@ def assert_is_edited_source(new, write, **sizes):
     assert digest(new) == digest(gangproof.machine(f"{edited}:pool", **sizes))
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(
     "place", [*({"top": code} for code in LISTS), *({"inside": code} for code in LISTS if "strict" not in code)]
 )

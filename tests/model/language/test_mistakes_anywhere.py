@@ -134,6 +134,7 @@ def test_a_mistake_is_reported(code: str, place: str, reports: Reports, tmp_path
     assert any(text.startswith(str(tmp_path)) for text in found)
 
 
+@pytest.mark.extended(cases=37)
 @pytest.mark.parametrize("place", PLACES)
 @pytest.mark.parametrize("code", RIGHT)
 def test_right_code_is_accepted(code: str, place: str, reports: Reports) -> None:

@@ -55,7 +55,7 @@ def test_a_bundled_function_rejects_any_other_text(function):
             function(**{parameter.name: "maybe"})
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "scope", ["yunikorn queues=two_leaves reject_fair=false", "kubernetes ranked=false", "yunikorn gate=none size=2"]
 )

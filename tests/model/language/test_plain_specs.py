@@ -99,6 +99,7 @@ def test_a_variation_drops_one_operand_of_and():
     assert explore(new).coverage.distinct_states == explore(pool(slots=3, checks_slots=False)).coverage.distinct_states
 
 
+@pytest.mark.extended
 def test_a_variation_may_be_plain_python():
     plain = Variation(pool()).add_guard("take", lambda j: j is not None and not any(k != j for k in Job))
     assert explore(plain).coverage.distinct_states == 1

@@ -97,7 +97,7 @@ def test_every_slip_of_the_source_is_generated(tmp_path):
     assert sorted(names) == sorted(EDITS)
 
 
-@pytest.mark.extended(cases=8)
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize("name", EDITS)
 def test_a_mutant_equals_the_edited_source(name, tmp_path):
     spec = gangproof.machine(saved(tmp_path, POOL))
@@ -170,6 +170,7 @@ def test_the_command_names_the_line_of_each_survivor(tmp_path, capsys):
         assert POOL.splitlines()[survivor["line"] - 1].count(re.findall(r"held|done|fits", survivor["name"])[-1])
 
 
+@pytest.mark.slow
 def test_workers_give_the_same_fates(tmp_path, monkeypatch):
     monkeypatch.setattr("gangproof.runtime.parallel._SECONDS_ALONE", 0)
     alone, shared = (gangproof.mutants(saved(tmp_path, POOL), generated=True, workers=n, jobs=3) for n in (1, 2))

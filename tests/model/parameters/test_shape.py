@@ -31,7 +31,7 @@ BENCHMARKS = [
 ]
 
 
-@pytest.mark.extended(cases=2)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("spec", BENCHMARKS)
 def test_draws_ranges_and_proofs_agree_on_the_shape(spec):
     instance = Instance.parse(spec)

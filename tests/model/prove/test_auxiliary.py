@@ -93,12 +93,14 @@ def test_its_name_is_taken() -> None:
             return all_(x[j] < 10 for j in Job)  # type: ignore[index]
 
 
+@pytest.mark.extended
 def test_it_is_proved_for_any_size() -> None:
     proof = prove_any_size(lambda jobs: counters(jobs), {"jobs": 2}, properties=["never_nine"], samples=10)
     assert proof.outcome is proof["parity"].verdict.outcome is Outcome.HOLDS
     assert proof["never_nine"].helped_by == ("parity",)
 
 
+@pytest.mark.extended
 def test_a_certificate_claims_it(tmp_path: Path) -> None:
     write_certificate(counters(), without_inference(counters()), tmp_path / "proof.smt2")
     certified = read_certificate(tmp_path / "proof.smt2")

@@ -62,6 +62,7 @@ def test_a_range_does_not_stand_in_for_a_guard(method: dict[str, Any]) -> None:
     assert "may take used above" in proof["within_quota"].verdict.how
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("method", METHODS, ids=str)
 def test_with_the_guard_the_built_in_properties_get_no_row(method: dict[str, Any]) -> None:
     proof = gangproof.prove(counting, checks=True, only=["within_quota"], **method)

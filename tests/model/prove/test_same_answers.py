@@ -25,6 +25,7 @@ def told(claimed: Sequence[Claimed]) -> list[object]:
     return [(c.verdict, c.k, c.helped_by, c.lemmas) for c in claimed]
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("method", "build"), [(Method.INDUCTION, gang), (Method.SPACER, lights)], ids=["induction", "spacer"]
 )
@@ -55,6 +56,7 @@ def test_a_time_limit_that_is_not_reached_does_not_change_the_search(monkeypatch
     assert work == unlimited != []
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(("spec", "any_values"), [("reservation", True), ("gang", False)])
 def test_the_garbage_collector_does_not_change_the_search(
     monkeypatch: pytest.MonkeyPatch, spec: str, any_values: bool

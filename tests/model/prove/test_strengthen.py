@@ -88,6 +88,7 @@ def test_preconditions_are_over_the_state_before(machine: Machine) -> None:
             assert leads == entered or (entered and holds[state])
 
 
+@pytest.mark.extended
 def test_a_premise_that_is_never_true_is_vacuous() -> None:
     machine = tokens()
     there = next(v for v in machine.variables if v.name == "there")

@@ -294,6 +294,7 @@ def answers(report):
     yield report.rows[-1]["started"], report.rows[-1]["gangs"]
 
 
+@pytest.mark.extended
 @settings(max_examples=40)
 @given(busy_clusters(), st.booleans())
 def test_tables_and_manifests_of_a_busy_cluster_get_the_same_answers(tmp_path_factory, cluster, states_use):

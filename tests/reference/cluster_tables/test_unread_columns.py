@@ -50,6 +50,7 @@ def answer(function, mapping, more, ignore=None):
     return function([first | more, second], policy, nodes=NODES, columns=columns), seen[:1]
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("mapping", MAPPINGS.values(), ids=MAPPINGS)
 @pytest.mark.parametrize("function", [gangproof.schedule, gangproof.simulate_cluster])
 def test_each_deciding_column_of_jobs_is_read_or_in_doubt(function, mapping):

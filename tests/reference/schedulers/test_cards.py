@@ -126,7 +126,7 @@ def test_a_policy_without_devices_takes_whole_cards_and_is_compared_with_the_rea
         assert any("whole device" in each.text for each in report.caveats)
 
 
-@pytest.mark.extended(cases=7)
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize("policy", BUNDLED)
 def test_random_placements_are_valid_on_the_cards(policy: str) -> None:
     for seed in range(40):
@@ -230,7 +230,7 @@ def test_fgd_scores_agree_with_the_definition_of_fragmentation() -> None:
                 assert scores[found[0], fleet.class_of[found[0]].devices] == min(scores.values())
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_an_allocation_curve_follows_the_requests_until_the_cards_are_full() -> None:
     found = gangproof.allocation_curves(waiting(600, cards=6), ["fgd", "first-fit"], seeds=2, optimum=True, gap=0)
     for name in ("fgd", "first-fit"):

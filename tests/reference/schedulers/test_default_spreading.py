@@ -95,6 +95,7 @@ def test_a_strong_setting_outweighs_a_preference_for_the_empty_node(policy):
         assert list(get_policy(policy).run(with_setting(cluster, policy, setting)).placement.pending) == pending
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("policy", ["kubernetes", "volcano"])
 def test_tied_nodes_in_different_zones_are_not_interchangeable(policy):
     """Both replicas avoid one zone, so the last pod finds its node only for some ties of the first."""

@@ -192,7 +192,7 @@ def test_unsupported_rules_are_refused_and_supported_ones_are_tested(policy: str
             schedule(SHOWN[feature](), policy)
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("policy", POLICIES)
 @settings(max_examples=example_count(30))
 @given(rich_clusters(SUPPORTED_FEATURES["volcano"] | SUPPORTED_FEATURES["kubernetes"]))

@@ -42,6 +42,7 @@ def test_a_score_that_restates_best_fit_places_exactly_like_it(seed):
     assert own.placement == bundled.placement
 
 
+@pytest.mark.extended
 def test_it_also_simulates_and_ranks_like_best_fit(tmp_path):
     jobs = random_jobs(0)
     trace = tmp_path / "jobs.csv"
@@ -61,7 +62,7 @@ def test_a_score_that_spreads_still_keeps_racks_and_quotas():
     assert [row["nodes"] for row in result.rows] == ["node-1 node-3", ""]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_score_in_a_file_passes_the_generated_tests():
     assert gangproof.fuzz(f"{EXAMPLE}/score.py", clusters=40)
 

@@ -95,7 +95,7 @@ def level(*thresholds):
     return lambda job, done: sum(done * job.application.members >= each * 1000 for each in thresholds)
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     ("policy", "options", "order"),
     [

@@ -69,7 +69,7 @@ def test_a_run_with_cards_quotas_and_preemption_is_valid(policy, seeds):
     assert sum(check(policy, seed) for seed in seeds) > 10 * len(seeds)
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("policy", ["first-fit", "kubernetes", "volcano", "yunikorn-current"])
 def test_a_run_through_snapshots_is_valid(policy):
     assert sum(check(policy, seed, in_model=True) for seed in range(3)) > 30

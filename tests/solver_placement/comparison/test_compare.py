@@ -83,7 +83,7 @@ def test_the_witness_is_small_and_stands_alone() -> None:
     assert "(weight 50)" in witness.sentence
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @settings(max_examples=example_count(12), suppress_health_check=[HealthCheck.filter_too_much])
 @given(cluster=clusters(max_nodes=3, max_apps=4))
 def test_a_minimal_witness_is_minimal(cluster: Cluster) -> None:

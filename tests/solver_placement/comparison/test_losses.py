@@ -177,6 +177,7 @@ def test_a_perfect_packer_has_neither_loss_in_any_order(key, seeds):
         assert not losses.may_have_loss, seed
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("seeds", SAMPLES)
 @pytest.mark.parametrize("policy", ["kubernetes", "volcano", "kueue", "yunikorn", "yunikorn-current"])
 def test_no_scheduler_can_pack_a_single_node_badly(policy, seeds):

@@ -78,7 +78,7 @@ def test_a_rule_that_the_search_cannot_keep_is_refused():
         gp.worst_case(cluster_of((6,), (elastic,)), "first-fit")
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(("policy", "sizes", "enough", "known"), CASES)
 def test_textbook_inputs_are_rediscovered(policy, sizes, enough, known):
     assert nodes_needed(policy, sizes, enough, seed=0) == known

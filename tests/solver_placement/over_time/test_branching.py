@@ -74,6 +74,7 @@ def test_on_several_nodes_it_gives_a_bound(branching, seed):
     assert branching.least_pooled_wait(problem, first.starts, math.inf)[0] <= least_wait(problem)
 
 
+@pytest.mark.slow
 def test_twenty_jobs_in_one_pool_are_proved():
     best = best_schedule(*one_pool(random.Random(1), 20, 100_000), Settings(), 600)
     assert best.mean_bound == best.mean_completion

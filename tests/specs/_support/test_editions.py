@@ -90,7 +90,7 @@ def test_a_parameter_that_the_edition_lacks_is_reported(
     assert len(told.splitlines()) == 1
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_both_editions_of_yunikorn_are_those_of_their_folders() -> None:
     """Each default of the common function is that of the edition's own, and each parameter is one."""
     common = {p.name: p for p in parameters_of(yunikorn)}
@@ -102,7 +102,7 @@ def test_both_editions_of_yunikorn_are_those_of_their_folders() -> None:
         assert [a.name for a in yunikorn(edition).actions] == [a.name for a in function().actions]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_list_tells_the_defaults_of_each_edition(capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["list", "yunikorn"]) == 0
     told = " ".join(capsys.readouterr().out.split())

@@ -286,5 +286,6 @@ def test_naming_a_spec_loads_no_engine_and_no_other_spec() -> None:
     assert run.stdout.strip() == "[] []"
 
 
+@pytest.mark.extended
 def test_a_tuple_of_one_is_typed_as_its_number() -> None:
     assert load_spec("composite", ["blocks=1", "slots=4"]).parameters["slots"] == [4]

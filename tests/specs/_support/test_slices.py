@@ -80,6 +80,7 @@ def test_every_step_is_one_of_the_slice(
         assert (report.states, report.steps) == (found.distinct_states, found.transitions)
 
 
+@pytest.mark.extended(only=["volcano"])
 @pytest.mark.parametrize("spec", SLICED)
 def test_the_readme_names_only_what_exists(spec: str) -> None:
     slice_ = slice_of(spec)
@@ -92,7 +93,7 @@ def test_the_readme_names_only_what_exists(spec: str) -> None:
         assert all(any(f"`{p}`" in row[0] and f"`{claim}`" in row[1] for row in rows) for p in premises)
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("spec", SLICED)
 def test_everything_is_seen_or_named_as_removed(spec: str) -> None:
     """The slice also names nothing that the spec or the slice lacks."""
@@ -152,7 +153,7 @@ def test_a_false_implication_is_rejected(spec: str, claim: str, premise: str, me
         check_follows(slice_, *machines(spec, "pods=2 nodes=2 misfits=0" if spec == "kubernetes" else ""))
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("step", range(4))
 def test_comparing_ends_with_the_time(step: int) -> None:
     """The deadline is also honoured after it has been polled several times."""
@@ -170,7 +171,7 @@ def test_compare_proves_the_implications() -> None:
         check_slice(slice_, capacity=3, jobs=1, queues=1)
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("spec", SLICED)
 def test_the_properties_of_a_slice_are_inductive_and_each_can_be_broken(spec: str) -> None:
     assert_same_counts(load_spec(f"{spec}:slice"))
@@ -221,13 +222,14 @@ def test_the_slice_rejects_a_mutant_of_a_proved_property() -> None:
     assert f" in the slice: asks[{bad.call[21:25]}]: 1 -> 0 " in said
 
 
-@pytest.mark.extended(cases=1)
-@pytest.mark.subset(8)
+@pytest.mark.slow
+@pytest.mark.subset(9)
 @pytest.mark.parametrize("mutant", [pytest.param(m, id=f"{spec}-{m.name}") for spec in SLICED for m in breaking(spec)])
 def test_every_such_mutant_leaves_the_slice(mutant: Mutant) -> None:
     assert leaves(mutant)
 
 
+@pytest.mark.slow
 def test_a_finding_of_current_code_is_no_step_of_the_slice() -> None:
     """A step that the slice forbids is reported. The slice does not cover these scopes."""
     bad = check_slice(slice_of("volcano"), edition=Edition.CURRENT, bind_failures=1).first_bad
@@ -290,6 +292,7 @@ def test_a_slice_that_starts_otherwise_is_reported() -> None:
     )
 
 
+@pytest.mark.slow
 def test_a_view_that_sees_too_little_is_reported() -> None:
     """A slice cannot follow changes that its view omits."""
     slice_ = slice_of("volcano")
@@ -301,7 +304,7 @@ def test_a_view_that_sees_too_little_is_reported() -> None:
     assert re.fullmatch(r"allocate\(queue[12], job[12]\) makes used = 1", bad.why)
 
 
-@pytest.mark.extended(cases=3)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("spec", "scope", "message"),
     [

@@ -39,7 +39,7 @@ def file(tmp_path):
     return path
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=5)
 @pytest.mark.parametrize(
     "words",
     [

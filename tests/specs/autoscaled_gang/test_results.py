@@ -77,7 +77,7 @@ def machine_of(world: Mapping[str, Any]) -> Machine:
     return autoscaled_gang(**parameters)
 
 
-@pytest.mark.extended(cases=3)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("world", WORLDS, ids=str)
 def test_explorer_agrees_with_the_model_by_hand(world: dict[str, Any]) -> None:
     states, transitions, depth, fired = World(**world).explore()
@@ -86,6 +86,7 @@ def test_explorer_agrees_with_the_model_by_hand(world: dict[str, Any]) -> None:
     assert {name: n for name, n in c.actions.items() if n} == fired
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     "parameters",
     [
@@ -109,7 +110,7 @@ def test_explorer_agrees_with_the_meaning(parameters: dict[str, Any]) -> None:
 # ---- what holds where
 
 
-@pytest.mark.extended(cases=5)
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     "parameters",
     [
@@ -167,8 +168,8 @@ def test_a_gang_larger_than_the_maximum_is_stuck(parameters: dict[str, Any]) -> 
     assert STUCK <= violated(verdict)
 
 
-@pytest.mark.extended(cases=6)
-@pytest.mark.subset(27)
+@pytest.mark.extended(cases=3)
+@pytest.mark.subset(30)
 @pytest.mark.parametrize("capacity", [1, 2, 3])
 @pytest.mark.parametrize("instances", [1, 2, 3])
 @pytest.mark.parametrize("size", [1, 2, 3])
@@ -216,6 +217,7 @@ def test_every_allowed_transition_is_taken(vanish: bool) -> None:
     assert taken == {(s.name, t.name) for s in TRANSITIONS for t in successors(s, **options)}  # type: ignore[arg-type]
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     ("parameters", "missing"),
     [
@@ -303,6 +305,7 @@ def test_an_invalid_parameter_of_the_benchmark_is_named(parameters: dict[str, An
         gang(**parameters)
 
 
+@pytest.mark.slow
 def test_the_largest_sizes_can_be_explored() -> None:
     assert explore(gang(apps=10, size=100, nodes=10), max_states=10).coverage.distinct_states
     largest = autoscaled_gang(apps=10, size=100, instances=9, retries=9)

@@ -57,13 +57,14 @@ def same_offers(subject: Subject, follower: Follower) -> None:
     assert running or not {call for call in enabled if call[0] in INTERNAL}
 
 
+@pytest.mark.extended
 @settings(max_examples=example_count(10), deadline=None)
 @given(st.sampled_from(SCOPES), st.integers(0, 2**32))
 def test_every_event_is_an_enabled_step_of_the_spec(scope: Parameters, seed: int) -> None:
     run(scope, Random(seed), 25)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_every_action_is_taken() -> None:
     taken: Counter[str] = Counter()
     for seed in range(12):
@@ -74,6 +75,7 @@ def test_every_action_is_taken() -> None:
     )
 
 
+@pytest.mark.extended
 def test_unbound_parameters_are_rejected() -> None:
     with pytest.raises(ValueError, match="changes=0, not 1"):
         Subject(build_spec("composite", {}))

@@ -20,7 +20,7 @@ def test_the_documented_results_are_correct(parameters: str) -> None:
     assert found(explore(load("gang", parameters))) == told(ROWS[parameters])
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_properties_of_the_life_cycle_leave_only_stricter_limits_unnoticed() -> None:
     assert gangproof.check(life_cycle).outcome is Outcome.HOLDS
     survivors = gangproof.mutants(life_cycle, generated=True).survivors

@@ -107,7 +107,7 @@ def test_unbound_parameters_are_rejected() -> None:
 # ---- faults of the scheduler
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(("fault", "message"), FAULTS, ids=fault_name)
 def test_a_fault_is_found(fault: Fault, message: str, monkeypatch: pytest.MonkeyPatch) -> None:
     fault(monkeypatch)

@@ -74,6 +74,7 @@ def run(objects: list[dict[str, Any]]) -> Conformance:
     return conform(machine(), read(machine(), [json.dumps({"kind": "List", "items": objects})], "objects.json"))
 
 
+@pytest.mark.extended(only=["2"])
 @pytest.mark.parametrize("seed", [1, 2])
 def test_runs_of_the_reference_conform(seed: int) -> None:
     objects = objects_of(seed, 40)
@@ -83,6 +84,7 @@ def test_runs_of_the_reference_conform(seed: int) -> None:
     assert found.broken == ()
 
 
+@pytest.mark.slow
 def test_many_runs_of_the_reference_conform() -> None:
     for seed in range(example_count(10, full=40)):
         objects = objects_of(seed, 80)
@@ -122,6 +124,7 @@ def test_an_event_that_outlives_its_pod_is_not_checked() -> None:
         assert any("ns/g-0" in each for each in found.not_checked)
 
 
+@pytest.mark.slow
 def test_a_long_log_needs_no_parameters_and_its_faults_are_found() -> None:
     objects = [each for size in range(1, 65) for each in gang(f"g{size}", size)]
     healthy = audited(objects)
@@ -174,6 +177,7 @@ def test_the_api_servers_own_lists_and_watches_are_read() -> None:
         assert audit(map(json.dumps, log), "log") == audited(objects)
 
 
+@pytest.mark.slow
 def test_the_format_is_detected_after_many_other_objects(tmp_path: Path) -> None:
     path = tmp_path / "log.json"
     path.write_text(json.dumps([*[{"kind": "Node", "status": "x" * 1000}] * 100, *gang("g", 2)], indent=1))
@@ -233,6 +237,7 @@ def gang_of_two(*, with_events: bool) -> list[dict[str, Any]]:
     return objects
 
 
+@pytest.mark.slow
 def test_a_log_may_be_yaml(tmp_path: Path) -> None:
     path = tmp_path / "log.yaml"
     path.write_text(yaml.safe_dump({"kind": "List", "items": gang_of_two(with_events=True)}))
@@ -240,6 +245,7 @@ def test_a_log_may_be_yaml(tmp_path: Path) -> None:
     assert (found.ending, found.records) == (Ending.CONFORMS, 3)
 
 
+@pytest.mark.slow
 def test_bindings_whose_events_have_expired_are_unobserved(tmp_path: Path) -> None:
     objects = gang_of_two(with_events=False)
     later = json.loads(json.dumps(objects).replace('"g"', '"h"').replace('"p', '"q').replace(":01Z", ":09Z"))

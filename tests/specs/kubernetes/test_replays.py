@@ -77,7 +77,8 @@ SLOW = [
 ]
 
 
-@pytest.mark.subset(4)
+@pytest.mark.extended(cases=2)
+@pytest.mark.subset(6)
 @pytest.mark.parametrize(
     ("depth", "scope", "pairs", "excused"),
     [*FAST, *(pytest.param(*case, marks=pytest.mark.slow) for case in SLOW)],
@@ -117,7 +118,8 @@ SLOW_TREES = [
 ]
 
 
-@pytest.mark.subset(3)
+@pytest.mark.extended(cases=1)
+@pytest.mark.subset(5)
 @pytest.mark.parametrize(
     ("depth", "scope", "pairs", "excused"),
     [*FAST_TREES, *(pytest.param(*case, marks=pytest.mark.slow) for case in SLOW_TREES)],
@@ -201,6 +203,7 @@ def test_a_fault_of_the_spec_is_found(name: str, message: str) -> None:
         replay(machine, KubernetesReplayer(machine), ALL)
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("name", "message"),
     [

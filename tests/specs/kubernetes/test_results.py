@@ -87,6 +87,7 @@ def shown(parameters: str) -> frozenset[tuple[str, str, str]]:
     )
 
 
+@pytest.mark.slow
 def test_every_step_is_in_the_published_table_and_every_row_is_shown() -> None:
     rows = {(row["variable"], row["from"], row["to"]): row["shown by"] for row in TABLE}
     modelled = {step for step, where in rows.items() if not where.startswith("not modelled: ")}
@@ -101,6 +102,7 @@ def test_every_step_is_in_the_published_table_and_every_row_is_shown() -> None:
 # ---- findings
 
 
+@pytest.mark.slow
 def test_one_pod_at_a_time_deadlocks_two_gangs_and_the_cycle_does_not() -> None:
     two = {"pods": 2, "nodes": 2, "misfits": 0, "failures": 0}
     alone = explore(kubernetes(**two, cycle=Cycle.POD_BY_POD))  # type: ignore[arg-type]

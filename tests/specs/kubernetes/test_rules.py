@@ -64,6 +64,7 @@ def test_a_property_of_a_rule_fails_without_its_enforcement(rule: str) -> None:
     assert explore(mutant.make())[mutant.violated].outcome is not Outcome.HOLDS
 
 
+@pytest.mark.slow
 def test_a_copy_of_the_design_holds(tmp_path) -> None:
     machine = gangproof.machine(f"{shutil.copy(FOLDER / 'design.py', tmp_path)}:design")
     assert digest(machine) == digest(design())
@@ -76,6 +77,7 @@ def test_each_limit_can_be_the_tightest_at_the_default_sizes(action: str, guard:
     assert gangproof.check(new, stop_at_first=True).outcome is Outcome.VIOLATED
 
 
+@pytest.mark.slow
 def test_variations_combine_in_either_order() -> None:
     parts = [faults.failed_bindings, faults.late_losses, current]
     small = design(pods=2, nodes=2, misfits=0)

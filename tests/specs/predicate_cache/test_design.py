@@ -17,6 +17,7 @@ from tests.helpers.specs.tables import violated
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("constraint", "only"), [(Constraint.SELECTOR, "meets_affinity"), (Constraint.AFFINITY, "meets_selector")]
 )
@@ -30,6 +31,7 @@ def test_t1_selector_and_affinity_both_count(constraint, only):
     assert "pods_are_where_they_fit" in violated(explore(new))
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("first", [First.MASTER, First.WORKER])
 def test_t3_and_t5_without_the_annotation_either_order_fails(first):
     assert explore(design(first=first, jobs=1)).outcome is Outcome.HOLDS
@@ -60,6 +62,7 @@ def test_a_copy_outside_the_project_holds(tmp_path):
     assert verdict.coverage.distinct_states == explore(design()).coverage.distinct_states
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("annotation", Annotation)
 def test_a_cache_that_is_off_is_the_full_machine_in_which_no_error_is_stored(annotation):
     full = Variation(predicate_cache(annotation=annotation)).replace_write("check_node", "error", lambda: False)

@@ -29,6 +29,7 @@ def replayed(given: Parameters, depth: int) -> Replayed:
     return done
 
 
+@pytest.mark.extended(cases=5)
 @pytest.mark.parametrize("given", SCOPES[::4], ids=lambda given: " ".join(f"{k}={v}" for k, v in given))
 def test_every_run_of_eight_steps_is_one_of_the_reference(given: Parameters) -> None:
     assert replayed(given, DEPTH).made["allocate"] > 0
@@ -63,6 +64,7 @@ def test_a_fault_of_the_reference_is_found_by_runs_of_the_spec(fault: str, monke
         replayed(given, 40)
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     ("name", "given"),
     [

@@ -37,7 +37,7 @@ def test_the_table_is_read() -> None:
     assert len(ROWS) == 19
 
 
-@pytest.mark.extended(cases=5)
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("parameters", ROWS)
 def test_the_documented_results_are_correct(parameters: str) -> None:
     verdict = explore(load("predicate_cache", parameters))
@@ -47,7 +47,7 @@ def test_the_documented_results_are_correct(parameters: str) -> None:
         assert vacuous(verdict) == []
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("parameters", ["(default)", "annotation=none jobs=1", "workload=tfjob jobs=1"])
 def test_the_interpreter_agrees(parameters: str) -> None:
     machine = load("predicate_cache", parameters)
@@ -71,7 +71,7 @@ def test_today_mixed_pods_under_one_role_still_share_errors() -> None:
     assert violated(explore(mended)) == {}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_editions_differ_for_pods_without_a_role_only() -> None:
     answers = {
         (a, e): explore(predicate_cache(annotation=a, edition=e)).outcome is Outcome.HOLDS
@@ -88,7 +88,7 @@ def test_editions_differ_for_pods_without_a_role_only() -> None:
     }
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("row", larger(REFERENCE))
 def test_a_larger_size_holds(row: tuple[str, ...]) -> None:
     assert_holds_with("predicate_cache", row)

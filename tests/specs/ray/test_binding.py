@@ -77,6 +77,7 @@ def test_a_whole_life() -> None:
     assert follower.world.observed()["status[instance1]"] == "TERMINATED"
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("name", ["seed, calm", "kuberay"])
 def test_nothing_is_stuck_unless_time_jumps(name: str) -> None:
     """The minimum is asked for at once; the order is still to come, so the spec does not let the row be stuck."""
@@ -87,6 +88,7 @@ def test_nothing_is_stuck_unless_time_jumps(name: str) -> None:
     assert follower.world.observed()["status[instance1]"] == "REQUESTED"
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("name", ["design", "fast"])
 def test_an_error_that_names_the_request_of_another_row_is_a_lost_order(name: str) -> None:
     """Two requests; the second is granted and Ray gives the instance to the first row, whose request then fails."""

@@ -21,6 +21,7 @@ from tests.helpers.specs.tables import load, vacuous, violated
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 
+@pytest.mark.slow
 def test_a_copy_violates_only_the_order_of_ray_2_48(tmp_path):
     copy = shutil.copy(ROOT / "specs" / "ray" / "design.py", tmp_path)
     machine = gangproof.machine(f"{copy}:design")
@@ -35,6 +36,7 @@ def test_the_design_edition_without_faults_is_the_design():
     assert explore(released).coverage.actions == explore(design(instances=2, jobs=2)).coverage.actions
 
 
+@pytest.mark.slow
 def test_a_snapshot_reaches_the_actions_of_other_variations():
     parts = [current, faults.node_crashes, faults.forgotten_nodes, snapshots]
     base = design(instances=1, max_workers=1, jobs=1)

@@ -180,7 +180,7 @@ def test_a_rare_transition_adds_its_parameter_to_the_last_attempt(statuses: str,
     assert [scope.get(name) for scope in infer(after_allocation(statuses), "log", {})] == [None, None, value]
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("statuses", "inferred"),
     [

@@ -88,6 +88,7 @@ def test_each_excuse_is_needed_somewhere() -> None:
     assert needed == set(RayReplayer.excuses)
 
 
+@pytest.mark.slow
 def test_requests_for_several_instances_are_replayed() -> None:
     done = replayed(build_spec("ray", {"upscaling_speed": 2, "kuberay": True}), 24)
     assert set(done.excused) == REQUESTS | {"older_first"}

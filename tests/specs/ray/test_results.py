@@ -87,7 +87,7 @@ def test_the_table_is_the_published_one(edition: Edition) -> None:
     assert len(ours) == {Edition.CURRENT: 39, Edition.DESIGN: 34}[edition]
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("edition", Edition)
 def test_every_transition_is_in_the_table_and_every_edge_is_shown_or_excused(edition: Edition) -> None:
     found = set().union(*(shown(parameters) for parameters in SCOPES[edition]))
@@ -110,7 +110,7 @@ def test_every_transition_is_in_the_table_and_every_edge_is_shown_or_excused(edi
 # ---- findings of the current edition, and upstream bugs
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("parameters", "name", "last"),
     [
@@ -161,6 +161,7 @@ def test_a_bad_parameter_is_reported(assignments: list[str], message: str) -> No
         load_spec("ray", assignments)
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("edition", Edition)
 def test_the_page_of_life_cycles_shows_every_state(edition: Edition, capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["export", "ray", f"edition={edition.value}", "timers=free", "--to", "markdown"]) == 0

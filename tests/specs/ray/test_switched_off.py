@@ -49,13 +49,14 @@ def test_the_gcs_forgets_a_drained_node_although_none_crashes():
     assert "running_rows_have_a_node" in violated(explore(load("ray", f"{ONE} edition=design crash=false")))
 
 
+@pytest.mark.slow
 def test_choices_and_sizes_declare_the_same_actions():
     scopes = ("kuberay=true", "retries=0", "timers=free", "request_resources=1")
     actions = [sorted(action.name for action in load("ray", scope).actions) for scope in ("", *scopes)]
     assert actions[1:] == actions[:-1]
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(("kuberay", "blocked"), [(True, "start_ray"), (False, "install")])
 def test_a_slow_timer_ends_an_instance_that_cannot_start(kuberay, blocked):
     new = gangproof.vary("ray", kuberay=kuberay, instances=1, jobs=1, max_workers=1, vanish=False, crash=False)

@@ -62,6 +62,7 @@ def test_the_one_session_of_a_layout_is_one_of_the_spec(layout: str, edition: st
     assert walk.follower.taken[-1] == ("close_session", ())
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("edition", EDITIONS)
 def test_the_reference_performs_every_action_between_sessions(edition: str) -> None:
     """All runs of five events in the smallest scope. Where the spec has an action, the reference has the event; a
@@ -125,6 +126,7 @@ def test_unbound_parameters_are_rejected() -> None:
         Walk(scope(slow_ends=1))
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     ("edition", "size", "running"),
     [("design", 2, 2), ("shipped", 2, 2), ("current", 2, 1), ("design", 3, 3), ("current", 3, 2)],

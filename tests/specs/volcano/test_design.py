@@ -114,7 +114,7 @@ def test_every_rule_is_removed():
     assert {rule for rule, *_ in REMOVALS} == {f"V{number}" for number in range(1, 12)}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_copy_outside_the_project_holds(tmp_path):
     copy = shutil.copy(inspect.getfile(inspect.unwrap(design)), tmp_path / "mine.py")
     verdict = explore(load_spec(str(copy)))

@@ -46,6 +46,7 @@ def test_one_fault(scope, fault):
     assert_off_is_disabled(scope, fault)
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("edition", ["design", "current"])
 def test_a_job_whose_new_pod_has_not_arrived_binds_no_more_tasks_than_it_has(edition):
     new = Variation(load("volcano", f"queues=1 namespaces=1 size=2 scale_ups=1 edition={edition}"))
@@ -59,8 +60,8 @@ def test_a_job_whose_new_pod_has_not_arrived_binds_no_more_tasks_than_it_has(edi
     assert verdict["only_pods_are_bound"].outcome is verdict["every_submitted_job_ends"].outcome is Outcome.HOLDS
 
 
-@pytest.mark.extended(cases=1)
-@pytest.mark.subset(3)
+@pytest.mark.slow
+@pytest.mark.subset(4)
 @pytest.mark.parametrize("edition", ["design", "current"])
 @pytest.mark.parametrize("fault", sorted(BEGINS_WITH.keys() - {"quota_changes"}))
 def test_one_fault_among_the_others(edition, fault):

@@ -174,6 +174,7 @@ def replay_all(machine: Machine, scope: str) -> Replayed:
     return replay(machine, SpecReplayer(subject_for(machine_for(scope))), NO_LIMIT)
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.timeout(1200)
 @pytest.mark.parametrize("scope", SCOPES)
 def test_every_run_of_the_spec_is_one_of_the_reference(scope: str) -> None:
@@ -188,6 +189,7 @@ def test_every_run_of_the_spec_is_one_of_the_reference(scope: str) -> None:
 # ---- faults
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize("direction", [follow_all, pytest.param(replay_all, marks=pytest.mark.slow)])
 @pytest.mark.parametrize(
     ("fault", "scope"),
@@ -211,7 +213,7 @@ def test_a_fault_of_the_reference_is_found(
         direction(machine_for(scope), scope)
 
 
-@pytest.mark.extended(cases=3)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("name", "scope", "direction"),
     [

@@ -68,7 +68,7 @@ def test_the_documented_results_are_correct(spec: str, parameters: str) -> None:
     assert vacuous(verdict) == []
 
 
-@pytest.mark.extended(cases=2)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("spec", "parameters"),
     [
@@ -137,6 +137,7 @@ def ends_are(layout: Layout, edition: Edition, *assigned: tuple[int, ...]) -> bo
     return all(verdict[name].outcome is Outcome.HOLDS for name in names)
 
 
+@pytest.mark.slow
 def test_every_run_of_a_case_ends_with_the_designs_numbers() -> None:
     assert ends_are(Layout.CASE1, Edition.DESIGN, (4, 4, 0, 0, 0, 0, 6, 2))
     assert ends_are(Layout.CASE2, Edition.DESIGN, (3, 1, 0, 0, 0, 0, 10, 2))
@@ -145,12 +146,13 @@ def test_every_run_of_a_case_ends_with_the_designs_numbers() -> None:
     assert not ends_are(Layout.CASE3_BLANK, Edition.DESIGN, (0, 0, 3, 9))
 
 
+@pytest.mark.slow
 def test_case_3_with_one_share_for_all_queues() -> None:
     assert ends_are(Layout.CASE3, Edition.SHIPPED, (4, 0, 0, 12), (4, 0, 1, 11))
     assert not ends_are(Layout.CASE3, Edition.SHIPPED, (4, 0, 0, 12))
 
 
-@pytest.mark.extended(cases=2)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(("layout", "edition"), sorted({case[:2] for case in CASES}))
 def test_the_readme_has_the_same_numbers(layout: str, edition: str) -> None:
     rows = [case for case in CASES if case[:2] == (layout, edition)]
@@ -180,6 +182,7 @@ def test_queues_are_assigned_what_proportion_deserves() -> None:
     assert deserved(3, (1, 1), (2, 2)) == [Fraction(3, 2), Fraction(3, 2)]
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("weights", [(1, 1), (1, 3), (5, 2)])
 def test_the_closed_form_is_proportions_loop(weights: tuple[int, int]) -> None:
     machine = volcano(queue_weight=weights, namespaces=2, jobs=1, size=2, capacity=3)
@@ -207,6 +210,7 @@ def test_the_closed_form_is_proportions_loop(weights: tuple[int, int]) -> None:
 # ---- the example: the order is made anew after each job
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(("edition", "holds"), [(Edition.DESIGN, True), (Edition.CURRENT, False)])
 def test_after_the_first_job_the_other_namespace_comes(edition: Edition, holds: bool) -> None:
     machine = volcano(layout=Layout.EXAMPLE, edition=edition)
@@ -225,6 +229,7 @@ def test_after_the_first_job_the_other_namespace_comes(edition: Edition, holds: 
     assert (explore(machine)["taking_turns"].outcome is Outcome.HOLDS) is holds
 
 
+@pytest.mark.slow
 def test_one_pod_beside_many_gets_its_place() -> None:
     assert ends_are(Layout.MOTIVATION, Edition.DESIGN, (1, 2))
     assert ends_are(Layout.MOTIVATION, Edition.CURRENT, (1, 2), (0, 3))
@@ -257,7 +262,7 @@ def definitions_of(notebook: Path, sizes: str, script: Path) -> dict[str, Any]:
     return runpy.run_path(str(script))
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("file", [each for each in FINDINGS if each.stem in IN_A_NOTEBOOK], ids=lambda file: file.stem)
 def test_the_notebooks_variation_violates_it_until_it_is_repaired(file: Path, tmp_path: Path) -> None:
     text, sizes = file.read_text(encoding="utf-8"), IN_A_NOTEBOOK[file.stem]
@@ -269,7 +274,7 @@ def test_the_notebooks_variation_violates_it_until_it_is_repaired(file: Path, tm
     assert explore(notebook["repair"](**notebook[sizes]))[name].outcome is Outcome.HOLDS
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("file", [f for f in FINDINGS if f.stem not in IN_A_NOTEBOOK], ids=lambda file: file.stem)
 def test_current_code_violates_it_without_a_fault(file: Path) -> None:
     text = file.read_text(encoding="utf-8")

@@ -123,6 +123,7 @@ RUNS: dict[str, tuple[Parameters, list[tuple[str, str]]]] = {
 }
 
 
+@pytest.mark.extended(cases=5)
 @pytest.mark.parametrize("name", RUNS)
 def test_a_run_is_these_steps_of_the_spec(name: str) -> None:
     given, run = RUNS[name]
@@ -155,7 +156,7 @@ def test_an_ask_without_a_placeholder_is_outside_the_spec() -> None:
         follower.follow(core, core.ask_real("app1", "members"))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_core_with_another_gate_is_reported() -> None:
     """Two leaves under one quota: this core lets everybody in, the spec's gate does not."""
     machine = machine_for(parameters(queues=Queues.TWO_LEAVES, gate=Gate.RESERVES))
@@ -169,6 +170,7 @@ def test_a_core_with_another_gate_is_reported() -> None:
         follower.follow(core, core.allocate_placeholder("app2", "members", "node2"))
 
 
+@pytest.mark.extended
 def test_timers_off_leave_the_waiting_timer() -> None:
     machine = machine_for(parameters(timers=Timers.OFF))
     follower, core = Follower(machine), new_core(machine)
@@ -176,6 +178,7 @@ def test_timers_off_leave_the_waiting_timer() -> None:
     assert follower.may_happen(core, Event(EventName.WAITING_TIMEOUT, "app1"))
 
 
+@pytest.mark.extended
 def test_the_initial_states_agree() -> None:
     machine = machine_for(parameters())
     cells = {machine.show_cell(c) for c in machine.cells()}

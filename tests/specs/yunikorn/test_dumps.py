@@ -23,14 +23,15 @@ def run(name: str, dumps: list[Any]) -> Conformance:
     return conform(machine_for(name), read(machine_for(name), map(json.dumps, dumps), "dump.json"))
 
 
-@pytest.mark.extended
-@pytest.mark.parametrize("name", [n if n == "default" else pytest.param(n, marks=pytest.mark.slow) for n in SCOPES])
+@pytest.mark.slow
+@pytest.mark.parametrize("name", SCOPES)
 def test_dumps_of_the_reference_conform(name: str) -> None:
     for seed in range(1 if name == "default" else example_count(1, full=3)):
         found = run(name, dumps_of(machine_for(name), Random(seed), 40)[1::3])
         assert found.ending is Ending.CONFORMS, (seed, found.divergence)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("old", "new", "where"),
     [

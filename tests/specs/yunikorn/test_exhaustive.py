@@ -119,14 +119,14 @@ def _ends(result: Walk, shown: NamedState, app: str) -> bool:
     return being_cleaned and shown[f"released[{app}]"] == members
 
 
-@pytest.mark.extended(cases=2)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("c", CASES, ids=str)
 def test_the_spec_allows_every_run_and_only_known_extra_steps(c: Case) -> None:
     check(c)
 
 
-@pytest.mark.extended(cases=1)
-@pytest.mark.subset(4)
+@pytest.mark.slow
+@pytest.mark.subset(5)
 @pytest.mark.parametrize("c", SLOW_CASES, ids=str)
 def test_the_same_in_larger_scopes(c: Case) -> None:
     check(c)

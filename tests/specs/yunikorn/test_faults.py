@@ -160,6 +160,7 @@ FAULTS = {
 }
 
 
+@pytest.mark.extended(cases=4)
 @pytest.mark.parametrize("name", FAULTS)
 def test_the_fault_is_found(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     fault = FAULTS[name]
@@ -169,6 +170,7 @@ def test_the_fault_is_found(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     assert type(found.value) is fault.complaint
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("given", [ONE, TWO, LEAVES], ids=["one", "two", "leaves"])
 def test_the_unmodified_code_does_not_diverge(given: Parameters) -> None:
     walk(given)

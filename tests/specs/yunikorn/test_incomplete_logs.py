@@ -92,8 +92,8 @@ def test_a_log_may_end_between_completion_and_the_last_release() -> None:
     assert events.audit([json.dumps([*RECORDS[:end], app_event(2, 203, "other")])], "log").broken == ()
 
 
-@pytest.mark.extended
-@pytest.mark.parametrize("name", [n if n == "failed" else pytest.param(n, marks=pytest.mark.slow) for n in LOGS])
+@pytest.mark.slow
+@pytest.mark.parametrize("name", LOGS)
 def test_the_full_spec_accepts_a_log_that_ends_within_a_step(name: str, tmp_path: Path) -> None:
     records = LOGS[name]["events"]
     ends = [n + 1 for n, each in enumerate(records) if each.get("eventChangeDetail") in (209, 211, 504, 207, 206)]
@@ -102,6 +102,7 @@ def test_the_full_spec_accepts_a_log_that_ends_within_a_step(name: str, tmp_path
         assert (found.ending, found.broken) == (Ending.CONFORMS, ())
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("parts", [[(-8, None)], [(0, 8), (14, None)]], ids=["late start", "gap"])
 def test_parameters_do_not_make_missing_records_diverge(parts: list[tuple[int, int | None]], tmp_path: Path) -> None:
     stream = [each for start, end in parts for each in ({"InstanceUUID": "a"}, *RECORDS[start:end])]

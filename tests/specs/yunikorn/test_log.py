@@ -40,6 +40,7 @@ def run(name: str, events: list[dict[str, Any]]) -> Conformance:
     return conform(machine, read(machine, [json.dumps({"EventRecords": events})], "events.json"))
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("name", ["default", "free timers"])
 def test_runs_of_the_reference_conform(name: str) -> None:
     found = run(name, events_of(machine_for(name), Random(1), 40))
@@ -82,6 +83,7 @@ def test_a_violated_property_is_reported() -> None:
     assert [b.property for b in found.broken] == ["group_counters_add_up"]
 
 
+@pytest.mark.slow
 def test_a_gap_and_a_new_core(tmp_path: Path) -> None:
     """Batches that do not join, or of another instance of the core, have a gap between them."""
     asked = [app_event(2, 201, "app1", "p1"), app_event(2, 201, "app1", "p2"), app_event(1, 204, "app1")]

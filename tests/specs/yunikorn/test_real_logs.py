@@ -73,7 +73,7 @@ def test_placeholders_cannot_have_shrunk() -> None:
     assert audited(with_limit("completed", QUEUE, {"vcore": 1500})) is Ending.DIVERGES
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(("kind", "name"), [(NODE, "n1"), (QUEUE, "root.p")])
 def test_a_sum_that_a_shrunk_pod_would_explain_is_not_checked(kind: int, name: str) -> None:
     records = with_limit("plain", kind, {"vcore": 2000 if kind == NODE else 3000})
@@ -120,6 +120,7 @@ def test_a_reopened_stream_has_a_gap_unless_it_overlaps(resumed_at: int, gaps: i
     assert audited(stream) is Ending.CONFORMS
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(("state", "status"), [("Accepted", 0), ("Failed", 1)])
 @pytest.mark.parametrize("options", [[], ["--json"]])
 def test_the_command_needs_no_parameters(state: str, status: int, options: list[str], tmp_path: Path) -> None:
@@ -142,12 +143,12 @@ def test_missing_parameters_are_inferred(name: str, tmp_path: Path) -> None:
     assert found.parameters["style"] == ("hard" if name == "failed" else "soft")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_given_parameter_is_not_replaced(tmp_path: Path) -> None:
     assert conformed(tmp_path, LOGS["failed"]["events"], style="soft").ending is Ending.DIVERGES
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("shape", list(map(json.loads, SHAPES)), ids=lambda shape: shape["name"])
 def test_what_the_spec_cannot_express_is_not_checked(shape: dict[str, Any], tmp_path: Path) -> None:
     found = conformed(tmp_path, shape["events"])

@@ -70,6 +70,7 @@ def test_every_run_is_replayed(given: Parameters) -> None:
     assert not done.never_made
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     "given",
     [
@@ -141,7 +142,7 @@ def faulty(mutant: Mutant, depth: int) -> Replayed:
     return replay(implemented(mutant.make()), Replayer(machine_for(tuple(sorted(mutant.parameters.items())))), depth)
 
 
-@pytest.mark.extended(cases=3)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     "mutant",
     [
@@ -155,12 +156,14 @@ def test_a_fault_of_the_spec_is_found(mutant: Mutant) -> None:
         faulty(mutant, DEEP.get(mutant.name, 10))
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("mutant", [m for m in of_the_seed() if m.name in ADDED_ACTIONS], ids=lambda m: m.name)
 def test_an_action_that_the_core_lacks_is_refused(mutant: Mutant) -> None:
     with pytest.raises(ValueError, match=ADDED_ACTIONS[mutant.name]):
         faulty(mutant, 10)
 
 
+@pytest.mark.slow
 def test_other_faults_are_left_to_the_other_direction() -> None:
     left_out = [m for m in of_the_seed() if m.name in NOT_SEEN]
     assert {m.name for m in left_out} == set(NOT_SEEN)

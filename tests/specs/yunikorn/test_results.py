@@ -38,6 +38,7 @@ def test_the_table_is_read() -> None:
     assert len(ROWS) == 22
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("parameters", one_in(6, ROWS))
 def test_the_documented_results_are_correct(parameters: str) -> None:
     verdict = explore(load("yunikorn", parameters, "edition=design"))
@@ -47,6 +48,7 @@ def test_the_documented_results_are_correct(parameters: str) -> None:
         assert vacuous(verdict) == []
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     "parameters",
     [
@@ -79,7 +81,7 @@ def last_state(machine: Machine, trace: Trace) -> State:
     return state
 
 
-@pytest.mark.extended(cases=2)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     "parameters",
     [
@@ -123,7 +125,7 @@ def test_the_default_kills_completes_and_cleans_up() -> None:
     ]
 
 
-@pytest.mark.extended(cases=5)
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize("sizes", list(itertools.permutations((1, 2, 3))))
 def test_the_spec_admits_the_gangs_that_the_reference_scheduler_does(sizes: tuple[int, ...], strict: bool) -> None:
@@ -217,6 +219,7 @@ def test_a_larger_quota_for_two_gangs() -> None:
     larger("apps=2 capacity=4 quota=7", every_property=True)
 
 
+@pytest.mark.slow
 def test_a_larger_quota_for_three_gangs() -> None:
     larger("apps=3 capacity=4 quota=7", every_property=True)
 

@@ -59,6 +59,7 @@ def test_a_property_of_a_rule_fails_without_its_enforcement(rule: str) -> None:
     assert explore(mutant.make())[mutant.violated].outcome is not Outcome.HOLDS
 
 
+@pytest.mark.slow
 def test_the_timeout_before_the_first_placeholder_would_change_nothing() -> None:
     early = gangproof.vary(design).drop_guard("placeholder_timeout", "has_started")
     assert explore(early).coverage.distinct_states == explore(design()).coverage.distinct_states
@@ -72,13 +73,14 @@ def test_a_copy_of_the_design_holds(tmp_path: Path) -> None:
     assert gangproof.check(f"{copy}:design", scopes=True).outcome is Outcome.HOLDS
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("guard", ["node_has_room", "queue_has_room"])
 def test_each_limit_can_be_the_tightest_at_the_default_sizes(guard: str) -> None:
     new = gangproof.vary(design).drop_guard("allocate_placeholder", guard).drop_guard("allocate_real", guard)
     assert gangproof.check(new).outcome is Outcome.VIOLATED
 
 
-@pytest.mark.extended(cases=2)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("action", "guard", "invariant"),
     [
@@ -119,7 +121,7 @@ SLIPS = [
 ]
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "helper", "slip", "violated"), SLIPS, ids=[row[0] for row in SLIPS])
 def test_a_scope_notices_a_slip(name, helper, slip, violated) -> None:
     (scope,) = (scope for scope in design().scopes if scope.name == name)
@@ -128,7 +130,8 @@ def test_a_scope_notices_a_slip(name, helper, slip, violated) -> None:
     assert explore(new)[violated].outcome is Outcome.VIOLATED
 
 
-@pytest.mark.subset(2)
+@pytest.mark.extended(only=["growth"])
+@pytest.mark.subset(6)
 @pytest.mark.parametrize(
     "scopes", [pytest.param(False, marks=pytest.mark.extended), pytest.param(True, marks=pytest.mark.slow)]
 )
@@ -148,6 +151,7 @@ def test_refused_pods_can_use_up_a_reservation() -> None:
     assert run.violated == ()
 
 
+@pytest.mark.slow
 def test_variations_combine_in_either_order() -> None:
     parts = [variations.two_leaves, variations.gate_counts_promises, variations.fast_timers]
     verdicts = [explore(combine(design(size=2, quota=3), *order)) for order in (parts, parts[::-1])]

@@ -43,6 +43,7 @@ def log_of(seed: int) -> list[str]:
     return list(lines({}, simulate(subject.cluster, Workload(tuple(jobs)), scheduler).log))
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("seed", [0, 2])
 def test_a_simulated_run_conforms(seed: int) -> None:
     found = conform(machine(), simulated_logs.read(machine(), log_of(seed), "log"))
@@ -51,6 +52,7 @@ def test_a_simulated_run_conforms(seed: int) -> None:
     assert found.broken == ()
 
 
+@pytest.mark.slow
 def test_a_lost_replacement_is_missed(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     log = log_of(0)
     lost = next(i for i, line in enumerate(log) if json.loads(line).get("event") == "start_replacement")
@@ -64,6 +66,7 @@ def test_a_lost_replacement_is_missed(tmp_path: Path, capsys: pytest.CaptureFixt
     assert "confirm_on_same_node" in headline or "finish_pod" in headline
 
 
+@pytest.mark.slow
 def test_mistakes() -> None:
     head = '{"gangproof": "log/v1"}'
     for text, expected in (

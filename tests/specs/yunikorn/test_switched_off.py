@@ -31,7 +31,7 @@ def runs(machine):
     return coverage.distinct_states, coverage.depth, {name: count for name, count in coverage.actions.items() if count}
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(("scope", "off", "on", "actions"), SWITCHES)
 def test_a_fault_that_is_off_leaves_all_other_steps(scope, off, on, actions):
     full = Variation(load("yunikorn", f"{scope} {on}")).apply(*map(disabled, actions.split()))

@@ -32,7 +32,7 @@ def outlooks(found):
     return {each.gang: each.outlook for each in diagnose(found, default_policy(found), time_limit=200)}
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["volcano"])
 @counts(25, 400)
 @pytest.mark.parametrize("system", ["kubernetes", "volcano"])
 def test_a_gang_that_is_proved_by_priority_starts_in_every_run(system, count):
@@ -46,7 +46,7 @@ def test_a_gang_that_is_proved_by_priority_starts_in_every_run(system, count):
     assert proofs
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["kubernetes", "yunikorn", "kueue"])
 @counts(12, 80)
 @pytest.mark.parametrize(
     ("system", "family"),
@@ -79,7 +79,7 @@ def test_a_cohort_that_cannot_begin_to_preempt_evicts_in_no_run(count):
     assert {(False, False), (True, True)} <= set(seen)
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["kubernetes", "volcano"])
 @counts(2, 40)
 @pytest.mark.parametrize(("system", "family"), [("kueue", "cohort"), ("volcano", "wide"), ("kubernetes", "wide")])
 def test_the_answers_about_cohorts_and_wide_jobs_are_true(system, family, count):
@@ -118,6 +118,7 @@ def behind_a_wide_job(system, nodes, *waiting):
     return with_pods(cluster(system, [1] * nodes, gang(nodes), *waiting), {"g0": range(nodes)})
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("nodes", [16, pytest.param(160, marks=pytest.mark.slow)])
 def test_jobs_above_their_share_are_stuck_behind_a_wide_job(nodes):
     found = behind_a_wide_job("volcano", nodes, gang(nodes * 3 // 4), gang(nodes * 3 // 4, queue="b"))

@@ -90,7 +90,7 @@ def test_a_time_limit_changes_no_later_answer(solved) -> None:
     assert not prover.may_wait(Budget(600, 0), solve=names)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_counting_does_not_import_the_solver() -> None:
     code = """
 import sys

@@ -69,6 +69,7 @@ def text_at(location: dict[str, Any]) -> str:
     return "\n".join(lines[physical["region"]["startLine"] - 1 :][:2])
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(
     "line",
     [
@@ -85,6 +86,7 @@ def test_a_passed_case_has_no_result(line: str) -> None:
     assert reported(line) == (0, [])
 
 
+@pytest.mark.extended(cases=4)
 @pytest.mark.parametrize(
     ("line", "status", "rule", "there"),
     [
@@ -130,6 +132,7 @@ def test_a_proof_states_its_assumptions(line: str, stated: list[str], absent: li
     assert [each for each in [*stated, *absent] if each in text] == stated
 
 
+@pytest.mark.slow
 @pytest.mark.no_cover
 def test_the_regressions_of_a_change() -> None:
     before, after = "examples/volcano-weights/before", "examples/volcano-weights/after"
@@ -141,7 +144,7 @@ def test_the_regressions_of_a_change() -> None:
     assert told[0]["locations"][0]["physicalLocation"]["region"] == {"startLine": 11}
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(
     ("inputs", "rules"),
     [

@@ -112,6 +112,7 @@ def test_a_dead_task_that_the_driver_keeps_is_a_crash():
     assert "ZeroDivisionError" in fuzz(keeps_a_task, inputs=3000).failure.message
 
 
+@pytest.mark.extended(cases=4)
 @pytest.mark.parametrize("run", [run_loop, run_loop_in_thread])
 @pytest.mark.parametrize("body", [awaits_a_task_later, gathers, cancels, has_a_handler, refuses_a_request, only_logs])
 def test_a_handled_exception_is_no_crash(body, run):

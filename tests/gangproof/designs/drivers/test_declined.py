@@ -21,6 +21,7 @@ def headline(result):
     return " ".join(str(result).partition("\n\n")[0].split())
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("action", ["submit", "finish"])
 def test_a_size_with_an_input_that_is_always_declined_is_not_covered(action):
     rig = declining(lambda _, name, gang: name == action and gang not in ("gang1", "gang2"))
@@ -58,6 +59,7 @@ def test_an_event_that_is_always_declined_leaves_no_part_of_the_spec_untested():
     assert (result.outcome, result.declined) == ("passed", ("tick",))
 
 
+@pytest.mark.slow
 def test_an_input_that_is_declined_only_at_times_is_covered():
     rig = declining(lambda rig, name, _: name == "submit" and "LAUNCHING" in rig.phase.values())
     result = gangproof.fuzz_driver(quota_spec, rig, inputs=6000)

@@ -31,6 +31,7 @@ def with_rule(fits):
     return type("Faulty", (Right,), {"fits": fits})
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("fits", "gangs", "length"),
     [
@@ -49,6 +50,7 @@ def test_a_bug_at_other_sizes_is_found_shrunk_and_replayed(fits, gangs, length):
     assert gangproof.fuzz_driver(quota_spec, Right, replay="run.json").outcome == "passed"
 
 
+@pytest.mark.slow
 def test_the_shortest_call_draws_and_a_given_number_does_not():
     result = gangproof.fuzz_driver(quota_spec, Right, inputs=4000)
     assert (result.outcome, result.inputs) == ("passed", 4000)
@@ -72,6 +74,7 @@ def test_a_value_that_the_driver_has_in_its_code_stays_fixed():
     assert "quota" in result.draws.fixed
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("urgent", [("allocate",), ()])
 def test_gangs_are_drawn_without_being_taken_but_nodes_are_not(urgent):
     kind = type("Kind", (Driver,), {"urgent": urgent})
@@ -155,6 +158,7 @@ for request in map(json.loads, sys.stdin):
 """
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("quota", "fits", "outcome", "is_fixed"),
     [('request["start"]["quota"]', "<", "violated", False), ("4", "<=", "passed", True)],
@@ -165,6 +169,7 @@ def test_a_program_is_blamed_only_for_the_values_that_it_reads(quota, fits, outc
     assert (result.outcome, "quota" in result.draws.fixed) == (outcome, is_fixed)
 
 
+@pytest.mark.extended(only=["violated"])
 @pytest.mark.parametrize(("quota", "outcome"), [(lambda given: 4, "passed"), (lambda given: given or 9, "violated")])
 def test_replies_that_depend_on_chance_do_not_show_that_a_value_is_read(quota, outcome):
     chance = random.Random(1)  # as the order of a map in Go, it does not follow the seed of a run

@@ -236,6 +236,7 @@ def test_a_failure_that_does_not_repeat_is_still_one():
     assert not failure.repeats
 
 
+@pytest.mark.slow
 @settings(max_examples=example_count(40))
 @given(machines(), st.integers(0, 999))
 def test_each_run_is_judged_as_conform_judges_its_log(machine, seed):
@@ -269,6 +270,7 @@ def test_each_run_is_judged_as_conform_judges_its_log(machine, seed):
     assert any(each.property not in ignored for each in found.broken) == (judged.kind is FailureKind.PROPERTY)
 
 
+@pytest.mark.slow
 def test_the_printed_command_repeats_the_failure(capsys):
     assert run(["fuzz", "--spec", "gang", "apps=3", "--driver", f"{EXAMPLE}/driver.py:OverQuota"]) == 1
     out = capsys.readouterr().out
@@ -280,6 +282,7 @@ def test_the_printed_command_repeats_the_failure(capsys):
     assert [run(shlex.split(each)[1:]) for each in refused] == [2, 2, 2]
 
 
+@pytest.mark.slow
 def test_the_global_state_of_one_run_does_not_fail_another():
     Path("mine.py").write_text("""
 STATE = {}
@@ -321,6 +324,7 @@ def test_the_error_of_a_program_is_bad_input():
         fuzz(f"exec:{shlex.quote(sys.executable)} -S mine.py")
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("go"), reason="needs Go")
 def test_the_go_example(tmp_path):
     subprocess.run(["go", "build", "-C", EXAMPLE / "go", "-o", tmp_path / "driver"], check=True)

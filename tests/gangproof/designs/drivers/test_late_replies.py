@@ -55,6 +55,7 @@ def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.extended(only=["program of a driver"])
 @pytest.mark.parametrize(
     ("call", "pause"),
     [
@@ -105,6 +106,7 @@ def hanging(member, hangs, seconds=600):
     return Hanging
 
 
+@pytest.mark.extended(only=["every start", "rarely"])
 @pytest.mark.parametrize(
     ("member", "hangs", "outcome"),
     [
@@ -122,6 +124,7 @@ def test_the_hang_of_a_driver_must_show_again(member, hangs, outcome):
     assert f"did not answer in {0.3 if outcome == 'unknown' else 1.2} s" in " ".join(str(result).split())
 
 
+@pytest.mark.extended(only=["always"])
 @pytest.mark.parametrize("is_late", [lambda call: call in (0, 1), lambda _: True], ids=["twice", "always"])
 def test_a_reply_that_is_only_late_is_no_violation(is_late):
     driver = hanging("perform", is_late, seconds=0.7)
@@ -171,6 +174,7 @@ class Driver:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not Path("/proc/self/schedstat").exists(), reason="only Linux counts the wait for a processor")
 def test_a_driver_that_gets_no_processor_is_no_hang():
     """It needs half of its timeout on a quiet machine."""

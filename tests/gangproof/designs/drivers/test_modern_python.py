@@ -56,6 +56,7 @@ def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("is_file", [False, True])
 def test_an_annotation_may_name_what_only_a_type_checker_imports(is_file):
     Path("mine.py").write_text(ANNOTATED)
@@ -73,6 +74,7 @@ def test_the_file_of_a_policy_may_use_a_process_pool(is_isolated, monkeypatch):
     assert gangproof.schedule(CLUSTER, "mine.py:policy").placement.assignments
 
 
+@pytest.mark.slow
 def test_the_file_of_a_driver_may_use_a_process_pool():
     Path("mine.py").write_text(WITH_A_POOL)
     assert gangproof.fuzz_driver("gang", "mine.py", draws=0, inputs=2).failure is None

@@ -34,6 +34,7 @@ def play(driver, replay, spec=quota_spec, **keywords):
     return gangproof.fuzz_driver(spec, driver, replay=replay, inputs=400, **keywords)
 
 
+@pytest.mark.slow
 def test_a_bundled_counterexample_is_reproduced_on_the_reference_scheduler(capsys):
     assert run(["check", "yunikorn", "queues=two_leaves", "capacity=3", "--trace=t.json", "--trace-format=itf"]) == 1
     capsys.readouterr()
@@ -439,6 +440,7 @@ SLIPS = {
 }
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("slip", SLIPS)
 def test_a_flawed_write_is_the_codes_only_if_the_driver_shows_that_write(slip):
     spec = forgetful(slip)
@@ -464,6 +466,7 @@ def test_a_saved_run_of_a_flaw_accuses_no_driver_that_hides_the_write():
     assert "observed()" in str(result)
 
 
+@pytest.mark.slow
 def test_code_whose_flaw_needs_one_more_gang_has_it_too(flaw):
     class CountsOneLaunch(Flawed):
         """It counts only the first gang that is launching."""

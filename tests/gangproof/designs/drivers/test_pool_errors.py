@@ -25,6 +25,7 @@ def look(result):
     return result.successful()
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(
     ("work", "outcome"),
     [

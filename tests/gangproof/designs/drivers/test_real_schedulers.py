@@ -213,6 +213,7 @@ def has_ended(pid):
         return True
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("ending", [signal.SIGKILL, None])
 def test_a_program_and_its_children_end_with_their_caller(ending):
     Path("stuck.py").write_text(STUCK)

@@ -116,6 +116,7 @@ def test_a_fault_in_a_deep_situation_is_found(seed, nodes):
     assert result.failure.exchanges[-1].input[0] == "fault4"
 
 
+@pytest.mark.slow
 def test_random_runs_alone_miss_it(monkeypatch):
     monkeypatch.setattr(Steering, "can_plan", False)
     assert gangproof.fuzz_driver(upgrade, FailsLate, inputs=8000)
@@ -148,6 +149,7 @@ def test_an_incomplete_search_proves_nothing_impossible(monkeypatch):
     assert untaken.reasons(machine, ["advance7"], (), 0, lambda: False) == {"advance7": "not_reached"}
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_test():
     first, second = (gangproof.fuzz_driver("gang", Driver, apps=4, inputs=1500, seed=3) for _ in range(2))
     assert (first.runs, first.covered) == (second.runs, second.covered)

@@ -33,7 +33,7 @@ def manifests(spec, directory, name=None, **options):
     return gangproof.check(built, manifests=directory, manifests_for=name, coverage=False, **options).manifests
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "question", "gangs"),
     [
@@ -73,7 +73,8 @@ def faulty_settings(draw):
     return draw(st.sampled_from(choices))
 
 
-@pytest.mark.parametrize("examples", [8, pytest.param(80, marks=[pytest.mark.slow, pytest.mark.subset(0)])])
+@pytest.mark.slow
+@pytest.mark.parametrize("examples", [8, pytest.param(80, marks=pytest.mark.subset(0))])
 def test_the_reference_scheduler_shows_the_fault_of_the_spec(examples, tmp_path_factory):
     @settings(max_examples=examples, deadline=None)
     @given(faulty_settings())
@@ -88,7 +89,7 @@ def test_the_reference_scheduler_shows_the_fault_of_the_spec(examples, tmp_path_
     agree()
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("quota", [1, 2, 4])
 def test_the_written_files_decide_and_another_fault_does_not_count(quota, tmp_path, monkeypatch):
     """These quotas reject both gangs, leave both with one pod instead of two, and are the spec's."""
@@ -99,6 +100,7 @@ def test_the_written_files_decide_and_another_fault_does_not_count(quota, tmp_pa
     assert (manifests("yunikorn queues=two_leaves", tmp_path).status == "reproduced") == (quota == 4)
 
 
+@pytest.mark.slow
 def test_a_gang_that_finishes_in_the_run_is_deleted(tmp_path):
     three = gangproof.vary(machine(f"{TWO_LEAVES} apps=3 size=1,3,3"))
     found = manifests(three.add_guard("confirm_unschedulable", lambda a: a != a), tmp_path, "no_starving_gangs")
@@ -117,7 +119,7 @@ def test_an_eviction_loop_appears(tmp_path):
     assert found.status == "reproduced"
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "action"),
     [
@@ -166,6 +168,7 @@ def test_a_spec_without_a_mapping_is_refused(tmp_path):
     assert not any(tmp_path.iterdir())
 
 
+@pytest.mark.slow
 def test_a_property_that_pods_show_is_preferred(tmp_path):
     found = manifests(POD_BY_POD, tmp_path / "a")
     assert (found.property, found.status) == ("deadlock_free", "reproduced")
@@ -203,6 +206,7 @@ def test_a_bad_directory_is_refused_before_the_search(words, tmp_path, monkeypat
     assert {each.name for each in tmp_path.rglob("*")} == {"file", "empty"}
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("name", [".", "new"])
 def test_an_interrupt_leaves_no_files(name, tmp_path, monkeypatch):
     def write_text(file, text):

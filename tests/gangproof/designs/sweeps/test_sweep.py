@@ -36,6 +36,7 @@ def test_values(words: str, values: tuple[str, ...]) -> None:
     assert list(read_grid(known, words.split()).values.values()) == [values]
 
 
+@pytest.mark.extended
 def test_each_point_is_what_check_says(toy: str, tmp_path: Path, capsys: Capture) -> None:
     files = [f"--csv={tmp_path / 'a.csv'}", f"--plot={tmp_path / 'a.svg'}"]
     status, found, _ = answer(capsys, "sweep", toy, "jobs=1..3", "leak=false,true", "--workers=2", *files)
@@ -58,6 +59,7 @@ def test_a_point_that_the_spec_refuses_does_not_stop_the_others(capsys: Capture)
     assert (status, [p["verdict"] for p in found["points"]]) == (2, ["invalid", "holds"])
 
 
+@pytest.mark.extended
 def test_which_points_are_reused(toy: str, tmp_path: Path) -> None:
     def again(jobs: list[int], **options: object) -> tuple[int, str]:
         found = gangproof.sweep(toy, {"jobs": jobs}, workers=1, results=tmp_path / "results", **options)
@@ -73,6 +75,7 @@ def test_which_points_are_reused(toy: str, tmp_path: Path) -> None:
     assert again([2]) == (0, "violated")
 
 
+@pytest.mark.extended
 def test_results_that_were_cut_off_anywhere_go_on(tmp_path: Path) -> None:
     path, point = tmp_path / "results", Point({"jobs": "1"}, "holds", "")
     with open_journal(path) as journal:

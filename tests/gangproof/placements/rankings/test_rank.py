@@ -92,6 +92,7 @@ def test_a_perfect_packer_loses_nothing_an_idle_one_all_and_an_invalid_one_has_n
     assert "capacity" in invalid.failure
 
 
+@pytest.mark.extended
 def test_kube_scheduler_loses_what_a_plain_loop_over_the_emptiest_nodes_loses() -> None:
     ranking, workloads = with_workloads(MIXED, "kubernetes", samples=20)
     expected = []
@@ -175,6 +176,7 @@ def test_bound_pods_without_a_status_form_one_gang() -> None:
     assert [job.members for job in workload.applications] == [2, 2]
 
 
+@pytest.mark.extended
 def test_copies_keep_their_queues_workloads_and_pod_groups() -> None:
     for example, objects_of in (
         ("kueue-cohort", lambda cluster: {job.name: job.pod_sets for job in cluster.settings.kueue.workloads}),
@@ -246,7 +248,7 @@ def test_the_time_limit_ends_the_command_without_success(capsys: pytest.CaptureF
     assert json.loads(capsys.readouterr().out)["ended_by"] == "time limit"
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["kueue"])
 @pytest.mark.parametrize(
     ("example", "policies", "resource"),
     [("eight-shapes", ["volcano", "kubernetes:config=+pack"], GPU), ("kueue-cohort", ["kueue"], "vcore")],

@@ -66,6 +66,7 @@ LIMITED = {
 }
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize("name", LIMITED)
 def test_a_draw_is_nearly_full_and_leaves_the_solver_nothing_to_choose(name: str) -> None:
     cluster = LIMITED[name]
@@ -82,6 +83,7 @@ def test_a_draw_is_nearly_full_and_leaves_the_solver_nothing_to_choose(name: str
         assert best([*drawn, *shapes]).pending
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("policy", ["kubernetes", "volcano", "yunikorn-current", "kueue"])
 def test_an_unrelated_pool_leaves_the_loss_of_another_about_the_same(policy: str) -> None:
     def waiting(nodes, gangs) -> int:
@@ -114,6 +116,7 @@ def test_a_seed_keeps_its_workloads_of_eight_shapes() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_the_share_of_a_queue_is_not_blamed_on_packing() -> None:
     guarantee = Resources({GPU: 16_000})
     queues = tuple(Queue(f"root.q{weight}", guaranteed=guarantee, weight=weight) for weight in (1, 2, 3))

@@ -22,6 +22,7 @@ def effect(tmp_path, before, after, jobs=()):
     return OrdinaryWork(own, old, Drawer(old, seed=0)).effect(new, changed if jobs else None)
 
 
+@pytest.mark.slow
 def test_a_limit_that_one_service_uses_up_is_not_advised(tmp_path):
     result = gangproof.review_cluster(saved(tmp_path, made.shared_parent()), draws=4, fixes=tmp_path / "fixes")
     search = result.draws.breaking.settings
@@ -31,6 +32,7 @@ def test_a_limit_that_one_service_uses_up_is_not_advised(tmp_path):
     assert not list((tmp_path / "fixes").glob("*.diff"))
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("name", ["kueue by host", "volcano capacity", "pod groups"])
 def test_all_ordinary_work_starts_and_no_change_costs_nothing(name, tmp_path):
     found = effect(tmp_path, SOUND[name], SOUND[name])
@@ -69,9 +71,8 @@ def overruled_shares():
     return [conf, *queues, *made.nodes()]
 
 
-@pytest.mark.parametrize(
-    "objects", [pytest.param(made.ring(), marks=pytest.mark.slow), overruled_shares()], ids=["kueue", "volcano"]
-)
+@pytest.mark.slow
+@pytest.mark.parametrize("objects", [made.ring(), overruled_shares()], ids=["kueue", "volcano"])
 def test_the_setting_against_an_eviction_loop_has_a_patch_that_ends_it(objects, tmp_path):
     file = saved(tmp_path, objects)
     result = gangproof.review_cluster(file, draws=16, fixes=tmp_path / "fixes", workload=tmp_path / "jobs")

@@ -30,6 +30,7 @@ def flaws(result):
     return violated | ({"eviction_loop"} if result.review.loops else set())
 
 
+@pytest.mark.extended(only=["resource quota", "borrowing service", "no gang plugin"])
 @pytest.mark.parametrize("name", FLAWED)
 def test_the_written_workload_shows_the_flaw_in_a_plain_review(name, tmp_path):
     flaw, objects = FLAWED[name]
@@ -44,6 +45,7 @@ def test_the_written_workload_shows_the_flaw_in_a_plain_review(name, tmp_path):
     assert flaw in flaws(plain)
 
 
+@pytest.mark.extended(only=["one application", "pod groups"])
 @pytest.mark.parametrize("name", SOUND)
 def test_a_sound_configuration_passes_and_does_not_hold(name, tmp_path, capsys):
     file = saved(tmp_path, SOUND[name])
@@ -53,6 +55,7 @@ def test_a_sound_configuration_passes_and_does_not_hold(name, tmp_path, capsys):
     assert found["lasting"] == []
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("name", ["yunikorn parent", "kueue above the nodes", "borrowing service", "resource quota"])
 def test_each_drawn_gang_starts_alone(name, tmp_path):
     file = saved(tmp_path, FLAWED[name][1])
@@ -64,6 +67,7 @@ def test_each_drawn_gang_starts_alone(name, tmp_path):
         assert (len(alone.starting), alone.pending) == (1, ())
 
 
+@pytest.mark.slow
 def test_the_seed_decides_the_workloads_and_the_answer(tmp_path):
     file = saved(tmp_path, FLAWED["volcano weights"][1])
     first, again = (gangproof.review_cluster(file, draws=FEW, seed=5) for _ in range(2))
@@ -73,12 +77,14 @@ def test_the_seed_decides_the_workloads_and_the_answer(tmp_path):
     assert one != other
 
 
+@pytest.mark.slow
 def test_the_workload_is_the_smallest(tmp_path):
     """Each of two gangs lacks a pod, and together they hold the parent's 4 GPUs: two pods of 2 GPUs each."""
     result = gangproof.review_cluster(saved(tmp_path, made.shared_parent()), draws=FEW)
     assert [(gang.pods, gang.pod) for gang in result.draws.breaking.gangs] == [(2, "2 GPUs")] * 2
 
 
+@pytest.mark.extended(only=["resource quota"])
 @pytest.mark.parametrize("name", ["kueue above the nodes", "volcano weights", "resource quota"])
 def test_the_patch_of_the_setting_makes_other_draws_pass(name, tmp_path):
     file = saved(tmp_path, FLAWED[name][1])
@@ -91,11 +97,13 @@ def test_the_patch_of_the_setting_makes_other_draws_pass(name, tmp_path):
     assert gangproof.review_cluster(file, draws=2 * FEW, seed=9).draws.outcome is DrawsOutcome.PASSED
 
 
+@pytest.mark.slow
 def test_a_higher_limit_that_mends_one_workload_is_refuted(tmp_path):
     settings = gangproof.review_cluster(saved(tmp_path, made.shared_parent()), draws=FEW).draws.breaking.settings
     assert [setting.changes[0].split()[0] for setting in settings.refuted if setting.remaining] == ["raise"]
 
 
+@pytest.mark.slow
 def test_the_mildest_setting_that_ends_a_ring_is_found(tmp_path):
     """The real Kueue ends this ring without borrowWithinCohort. Showing that takes a longer search than a draw gets."""
     inputs = [saved(tmp_path, made.ring()), ROOT / "examples" / "kueue-cohort" / "version.yaml"]
@@ -119,6 +127,7 @@ def test_a_milder_flaw_does_not_decide_whether_a_workload_deadlocks():
     assert (tally.undecided_about(Flaw.DEADLOCK), tally.undecided_about(Flaw.QUOTA)) == ({()}, set())
 
 
+@pytest.mark.slow
 def test_a_search_for_a_setting_that_reaches_its_limit_says_so(tmp_path, monkeypatch):
     monkeypatch.setattr("gangproof.review.draws.settings._MAX_TRIALS", 1)
     result = gangproof.review_cluster(saved(tmp_path, made.shared_parent()), draws=FEW)
@@ -126,6 +135,7 @@ def test_a_search_for_a_setting_that_reaches_its_limit_says_so(tmp_path, monkeyp
     assert "gave up" in " ".join(str(result).split())
 
 
+@pytest.mark.slow
 def test_the_gangs_of_the_input_are_set_aside_and_their_shapes_are_drawn():
     example = ROOT / "examples" / "stuck-gangs"
     own, result = gangproof.review_cluster(example), gangproof.review_cluster(example, draws=FEW)
@@ -222,6 +232,7 @@ def test_a_side_of_a_comparison_without_gangs_holds_nothing(tmp_path):
     assert gangproof.review_cluster(file, busy, require_pair=True).exit_status == 1
 
 
+@pytest.mark.extended(only=["before1"])
 @pytest.mark.parametrize(
     ("before", "after"),
     [
@@ -240,6 +251,7 @@ def test_a_change_that_lets_a_workload_break_the_configuration_is_a_regression(b
     assert gangproof.review_cluster(bad, good, require_pair=True, draws=FEW).exit_status == 0
 
 
+@pytest.mark.slow
 def test_the_page_and_the_notebook_have_the_answer_of_the_terminal(tmp_path):
     page = tmp_path / "page.html"
     result = gangproof.review_cluster(saved(tmp_path, FLAWED["volcano weights"][1]), draws=FEW, output=page)

@@ -80,7 +80,7 @@ def scaled_down(bound, is_owned):
     return [node(8), volcano_queue("default", capability={"cpu": "4"}), PLAIN, owner, group, *pods]
 
 
-@pytest.mark.extended(cases=3)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("is_owned", [False, True])
 @pytest.mark.parametrize(("bound", "gang"), [("n1", "old"), ("n1", "x"), ("", "old"), ("", "x")])
 def test_a_stale_minimum_is_lowered_before_work_is_deleted(tmp_path, bound, gang, is_owned):
@@ -126,6 +126,7 @@ def test_running_pods_of_a_blocked_gang_are_a_loss(tmp_path):
     assert (fix.loses, fix.deleted_pods, fix.risk) == (("default/old",), 2, Risk.EVICTION)
 
 
+@pytest.mark.extended
 def test_a_limit_on_applications_states_its_price(tmp_path):
     objects = [node(4), yunikorn_conf({"name": "a"}), yunikorn_job("x", 3), yunikorn_job("y", 3)]
     (fix,) = find_fixes(saved(tmp_path, objects), quick=True, time_limit=600).problems[0].fixes

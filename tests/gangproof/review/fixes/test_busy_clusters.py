@@ -62,6 +62,7 @@ def busy(system, gangs):
     return [*objects, holder, *pods_of(holder, [f"n{i // 2}" for i in range(gangs)])]
 
 
+@pytest.mark.slow
 def test_the_orders_between_two_steps_are_listed_only_as_far_as_the_budget_goes(tmp_path, monkeypatch):
     alternatives, listed = YuniKornScheduler.alternatives, itertools.count()
 
@@ -103,7 +104,7 @@ COMMANDS = [
 ]
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "system",
     ["yunikorn", *(pytest.param(each, marks=pytest.mark.subset(4)) for each in ("volcano", "kueue", "kubernetes"))],

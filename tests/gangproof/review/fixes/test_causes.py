@@ -255,6 +255,7 @@ def test_a_gang_that_only_waits_is_marked_and_can_be_left_out(tmp_path):
         assert problem.only_waits == (not asked)
 
 
+@pytest.mark.extended
 def test_the_webhook_gets_the_parent_first_under_any_plugin(tmp_path):
     queues = [
         volcano_queue("team", parent="org", capability={"cpu": "1"}),
@@ -264,6 +265,7 @@ def test_the_webhook_gets_the_parent_first_under_any_plugin(tmp_path):
     assert [each.target[0].rpartition("/")[2] for each in fix.patches] == ["org", "team"]
 
 
+@pytest.mark.extended
 def test_new_nodes_join_their_hypernode(tmp_path):
     fixes = find_fixes(saved(tmp_path, racks())).problems[0].fixes
     (patch,) = next(each for each in fixes if each.risk is Risk.NODES).patches
@@ -312,6 +314,7 @@ def test_a_second_paste_neither_loses_the_copy_nor_deletes_again(tmp_path):
     assert [(words[0], words[-1]) for words in calls] == [("patch", "--context=test"), ("delete", "--context=test")]
 
 
+@pytest.mark.extended
 def test_a_value_that_a_snapshot_left_out_is_never_patched_back(tmp_path):
     conf = yunikorn_conf({**A, "resources": {"max": {"vcore": 1}}, "properties": {"note": "<removed>"}})
     fix = find_fixes(saved(tmp_path, [node(4), conf, yunikorn_job("x", 2)])).problems[0].fixes[0]
@@ -336,13 +339,14 @@ def test_yunikorn_gets_a_copy_without_its_record_of_the_user(tmp_path):
     assert [each["op"] for each in json.loads(patch.read_text()) if each["path"].endswith("user.info")] == ["remove"]
 
 
+@pytest.mark.extended
 def test_no_start_is_promised_on_nodes_that_another_gang_may_take_first(tmp_path):
     path = saved(tmp_path, [node(2), volcano_job("x", 6), volcano_job("y", 4)])
     fix = find_fixes(path, quick=True).problems[0].fixes[0]
     assert (fix.risk, fix.gains, fix.unblocks) == (Risk.NODES, (), ("default/x", "default/y"))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_pod_that_starts_only_ahead_of_its_peer_gets_the_fix_for_both(tmp_path):
     conf = yunikorn_conf({"name": "a", "resources": {"max": {"vcore": 1}}})
     labels = {"labels": {"applicationId": "web", "queue": "root.a"}}
@@ -352,6 +356,7 @@ def test_a_pod_that_starts_only_ahead_of_its_peer_gets_the_fix_for_both(tmp_path
     assert all(each.fixes and "from 1 to 3" in each.fixes[0].changes[0] for each in problems)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("cpu", "expected"), [(3, ("default/web",)), (5, ())])
 def test_a_pod_that_fits_an_empty_node_names_what_holds_the_room(tmp_path, cpu, expected):
     owner = {"ownerReferences": [{"apiVersion": "apps/v1", "kind": "DaemonSet", "name": "web", "controller": True}]}

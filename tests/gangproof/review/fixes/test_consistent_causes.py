@@ -14,6 +14,7 @@ from tests.helpers.paths import ROOT
 USER_LIMITS = ROOT / "examples" / "user-limits"
 
 
+@pytest.mark.extended
 def test_only_the_limited_user_or_group_holds_a_limit():
     pending = prospects(load([USER_LIMITS]).cluster, "yunikorn-current").pending
     holders = {each.gang: [holder.workload for holder in each.holders] for each in pending}

@@ -56,9 +56,8 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize(
-    "case", [pytest.param(each, marks=[pytest.mark.slow] * (each != "gang veto")) for each in CASES]
-)
+@pytest.mark.slow
+@pytest.mark.parametrize("case", CASES)
 def test_volcano(case, tmp_path):
     objects, words = CASES[case]
     problems = find_fixes(saved(tmp_path, [node(4), *objects]), gangs=["x"], skip_waiting=True).problems

@@ -89,7 +89,7 @@ def test_the_headline_counts_gangs_on_hold_as_waiting(tmp_path):
     assert "0" not in headline(found, 1)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_caution_of_a_fix_is_behind_verbose(example, tmp_path):
     found = gangproof.review_cluster(example("spark-gangs"), output=tmp_path / "page.html").review
     (caution,) = found.fixes.problems[0].offered[0].cautions

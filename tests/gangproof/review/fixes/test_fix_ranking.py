@@ -3,6 +3,8 @@
 from copy import deepcopy
 from types import SimpleNamespace
 
+import pytest
+
 from gangproof.analysis.verification import Verdict
 from gangproof.review.fixes.ranking import rank
 from gangproof.review.fixes.results import Fix
@@ -19,6 +21,7 @@ def test_lasting_comes_before_unknown_and_unknown_before_returning():
     assert sorted(reversed(best_first), key=rank) == best_first
 
 
+@pytest.mark.extended
 def test_a_job_is_not_submitted_again_for_a_label_that_its_flavor_gave_it(tmp_path):
     job, workload, pod = admitted("x", [""])
     job["spec"]["template"] = deepcopy(job["spec"]["template"])  # the Workload keeps the original

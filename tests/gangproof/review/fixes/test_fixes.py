@@ -120,7 +120,7 @@ def apply_every_fix(source, tmp_path, capsys, seconds=600):
     return " ".join(changes)
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["volcano", "kueue"])
 @pytest.mark.parametrize(
     "form", ["block.yaml", *(pytest.param(each, marks=pytest.mark.slow) for each in list(FORMS)[1:])]
 )
@@ -132,7 +132,7 @@ def apply_every_fix(source, tmp_path, capsys, seconds=600):
         (kueue, ["nominalQuota"]),
     ],
 )
-@pytest.mark.subset(3)
+@pytest.mark.subset(4)
 def test_every_fix_works_when_applied(objects, settings, form, tmp_path, capsys):
     changes = apply_every_fix(written(tmp_path, objects(), form), tmp_path, capsys)
     assert [each for each in settings if each not in changes] == []
@@ -176,7 +176,7 @@ def test_a_change_that_the_patched_files_do_not_confirm_is_no_fix(tmp_path, monk
     assert [each.fixes for each in find_fixes(written(tmp_path, kueue())).problems] == [(), ()]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_setting_of_a_derived_pod_is_not_edited(tmp_path):
     own = {"batchScheduler": "yunikorn", "batchSchedulerOptions": {"queue": "root.team.a"}, "driver": {"cores": 1}}
     own["executor"] = {"instances": 2}
@@ -194,6 +194,7 @@ def under_two_small_queues():
     return [node(3), config, *queues, *objects[2:5]]
 
 
+@pytest.mark.extended
 def test_a_parent_queue_is_raised_before_its_child(tmp_path):
     fix = find_fixes(written(tmp_path, under_two_small_queues()), quick=True).problems[0].fixes[0]
     assert [patch.target[0].rpartition("/")[2] for patch in fix.patches] == ["p", "a"]
@@ -210,6 +211,7 @@ def test_a_search_that_leaves_combinations_untried_says_so(tmp_path, monkeypatch
     assert (problem.offered, problem.gave_up) == ((), True)
 
 
+@pytest.mark.extended
 def test_a_pod_group_without_pods_can_be_deleted(tmp_path):
     first, queue, group, *pods = volcano()[:5]
     queue["spec"]["capability"], group["spec"]["minResources"] = {"cpu": "2"}, {"cpu": "2"}
@@ -239,7 +241,7 @@ def test_a_queue_above_its_maximum_gets_a_fix(tmp_path):
     assert problem.fixes[0].patches[0].operations == ({"op": "add", "path": "/spec/capability/cpu", "value": "2"},)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_page_lists_gangs_on_hold(tmp_path):
     objects, page = volcano(), tmp_path / "report.html"
     objects[2]["spec"]["queue"] = "no-such-queue"

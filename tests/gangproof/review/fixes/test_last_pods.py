@@ -77,7 +77,7 @@ def test_a_job_is_not_sure_to_end_because_its_next_pod_starts(tmp_path):
     assert outlook(tmp_path, objects, "big") == "unknown"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_partial_admission_after_a_success_has_pods(tmp_path):
     queued = {"labels": {"kueue.x-k8s.io/queue-name": "team"}}
     big = plain_job("big", 4, 1, metadata=queued | {"annotations": {"kueue.x-k8s.io/job-min-parallelism": "1"}})

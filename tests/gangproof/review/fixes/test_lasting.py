@@ -88,8 +88,8 @@ def test_copies_that_a_resource_quota_may_refuse_are_no_evidence(namespace, expe
     assert lasting(found, [deadlock(found)])[0].verdict is expected
 
 
-@pytest.mark.extended
-@pytest.mark.parametrize("others", [2, pytest.param(100, marks=pytest.mark.slow)])
+@pytest.mark.slow
+@pytest.mark.parametrize("others", [2, 100])
 def test_a_fix_is_found_in_its_own_pool_and_known_to_last_only_there(others, tmp_path):
     def in_pool(name, pods, queue, pool):
         where = {"nodeSelector": {"pool": pool}}
@@ -115,7 +115,7 @@ def test_block_admission_keeps_any_number_of_gangs_out_of_a_deadlock(blocks, exp
     assert lasting(found, [verify(found)[Question.DEADLOCK]])[0].verdict is expected
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_copies_keep_their_disruption_mode():
     fix = find_fixes(ROOT / "examples" / "podgroup-topology").problems[0].fixes[0]
     assert "disruptionMode" in fix.changes[0]

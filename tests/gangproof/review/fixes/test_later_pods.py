@@ -56,6 +56,7 @@ def test_later_pods_keep_the_quota_of_kueue(tmp_path, nodes, selector, expected)
     assert outlook(tmp_path, *under_kueue(10, nodes), service(selector)) == expected
 
 
+@pytest.mark.extended
 @SERVICES
 def test_an_evicted_service_can_take_the_node_too(tmp_path, selector, expected):
     rival = stored(service(selector))

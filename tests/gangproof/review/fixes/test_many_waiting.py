@@ -21,7 +21,7 @@ def full_cluster(waiting):
     return objects
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_of_many_waiting_gangs_only_a_named_one_gets_a_fix(tmp_path):
     with step_clock():
         problems = find_fixes(saved(tmp_path, full_cluster(waiting=9)), gangs=["g3"], time_limit=2).problems
@@ -33,6 +33,7 @@ def test_of_many_waiting_gangs_only_a_named_one_gets_a_fix(tmp_path):
     assert all(problem.only_waits for problem in problems if problem is not named)
 
 
+@pytest.mark.extended(only=["kubernetes"])
 @pytest.mark.parametrize("system", ["yunikorn", "volcano", "kueue", "kubernetes"])
 def test_the_cause_without_a_search_is_that_of_the_whole_diagnosis(tmp_path, system):
     source = Source.read([saved(tmp_path, busy(system, 4))])

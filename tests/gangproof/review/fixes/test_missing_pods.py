@@ -58,7 +58,7 @@ def test_a_raised_quota_lets_refused_pods_be_created(tmp_path, system):
     assert sum(each.max_pods for app in after.applications for each in app.task_groups) == 4
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_no_fix_raises_a_quota_to_where_two_gangs_can_share_it(tmp_path):
     problems = find_fixes(saved(tmp_path, two_gangs_in_a_full_quota()), quick=True).problems
     (deadlock,) = (each for each in problems if each.question is Question.DEADLOCK)

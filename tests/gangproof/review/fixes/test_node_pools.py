@@ -218,6 +218,7 @@ def test_new_nodes_may_end_a_deadlock_over_nodes_but_not_over_a_quota(queue, lim
     assert verify(cluster, questions=(Question.DEADLOCK,))[Question.DEADLOCK].verdict is verdict
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     ("objects", "words", "patched"),
     [
@@ -248,6 +249,7 @@ def test_the_first_fix_opens_the_pool(objects, words, patched, tmp_path):
     assert best.gains
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("autoscaler", [pool(), status(("gpu", 0, 0, 4))], ids=["Karpenter", "cluster autoscaler"])
 @pytest.mark.parametrize(
     ("objects", "words"),

@@ -346,6 +346,7 @@ def test_a_job_passes_its_disruption_mode_on(tmp_path, mode, verdict):
     assert checks["gangs_keep_minimum"] == verdict
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(("priority", "may_be_lost"), [(0, ()), (9, ("default/young",))])
 def test_a_gang_may_overtake_another_after_a_change_and_be_evicted_by_it(tmp_path, priority, may_be_lost):
     old = stored(job("old", 2, schedulerName="default-scheduler", priority=9))
@@ -448,6 +449,7 @@ def without_owner(group):
     return group | {"metadata": group["metadata"] | {"ownerReferences": []}}
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize("phase", ["Pending", "Running"])
 @pytest.mark.parametrize("owner", ["suspended", "not in the input", "none"])
 def test_a_pod_group_that_gets_no_pods_is_enqueued_again(tmp_path, owner, phase):
@@ -603,6 +605,7 @@ def stateful_set(updated):
 RECREATE = {"type": "Recreate"}
 
 
+@pytest.mark.extended(cases=5)
 @pytest.mark.parametrize(
     ("objects", "spec", "is_doubted"),
     [

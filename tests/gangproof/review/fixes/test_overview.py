@@ -61,6 +61,7 @@ def test_a_long_problem_is_wrapped_and_not_cut(tmp_path):
     assert first.evidence[0] in " ".join(review_text(found).split())
 
 
+@pytest.mark.slow
 def test_a_deadlock_is_one_problem_with_one_fix():
     found = with_fixes(review(STUCK), quick=True)
     (problem,) = problems(found)
@@ -74,6 +75,7 @@ def test_a_deadlock_is_one_problem_with_one_fix():
     assert review_text(found, verbose=True).startswith(review_text(found).rpartition("\n\n")[0])
 
 
+@pytest.mark.slow
 def test_the_first_example_fits_one_screen(tmp_path, capsys, monkeypatch):
     monkeypatch.chdir(tmp_path)
     with pytest.raises(SystemExit):
@@ -148,6 +150,7 @@ def test_caveats_that_differ_only_in_the_name_share_a_line():
     assert (first.startswith("note on a, b:"), second.startswith("note on c:")) == (True, True)
 
 
+@pytest.mark.slow
 def test_a_caution_of_both_sides_is_given_once():
     changed = gangproof.what_if(STUCK, drain=["gpu-2"]).comparison
     before, after = replace(changed.before, cautions=("old",)), replace(changed.after, cautions=("old", "new"))

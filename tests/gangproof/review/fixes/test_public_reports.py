@@ -74,7 +74,7 @@ def test_the_first_fix_is_the_remedy_of_the_thread(report, tmp_path):
     assert all(word in first for word in words) == (report not in OTHER_REMEDY), first
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_fix_is_not_dropped_because_a_check_has_timed_out_in_its_trial(tmp_path, monkeypatch):
     objects = [
         *hosts(2, 2),
@@ -98,7 +98,7 @@ def test_a_fix_is_not_dropped_because_a_check_has_timed_out_in_its_trial(tmp_pat
     assert stopped
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("queues", "expected"),
     [
@@ -112,6 +112,7 @@ def test_a_job_without_a_queue_label_gets_a_queue(queues, expected, tmp_path):
     assert expected in first_fixes(tmp_path, [*objects, job("x", 2)])["default/x"]
 
 
+@pytest.mark.extended
 def test_a_suspended_job_gets_its_integration_and_does_not_bypass_its_queue(tmp_path):
     suspended = kueue_job("x", 2)
     suspended["spec"]["suspend"] = True
@@ -133,6 +134,7 @@ def test_a_pod_group_whose_pods_have_another_scheduler_is_no_leak(tmp_path):
     assert "schedulerName of Job default/x to volcano" in first_fixes(tmp_path, objects)["default/x"]
 
 
+@pytest.mark.extended
 def test_the_queue_that_a_placement_rule_names_is_created(tmp_path):
     conf = yunikorn_conf({"name": "a"}, placementrules=[{"name": "tag", "value": "namespace"}])
     assert "create queue root.default" in first_fixes(tmp_path, [node(4), conf, stored(yunikorn_job("x", 2))])["x"]
@@ -144,13 +146,14 @@ def test_each_leaked_pod_group_is_deleted(tmp_path):
     assert [fixes[f"default/{name}"].split(",")[0] for name in "ab"] == [f"delete PodGroup default/{n}" for n in "ab"]
 
 
+@pytest.mark.extended
 def test_a_resource_that_may_exist_only_as_quota_is_not_blamed_on_the_nodes(tmp_path):
     (problem, *_) = find_fixes(saved(tmp_path, REPORTS["infra-deployments#14074"][0])).problems
     assert not problem.unplaceable
     assert "quota" in problem.rejected[0][0]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_quotas_that_exceed_the_nodes_only_together_are_lowered_together(tmp_path):
     _, other, local = kueue_queues(4, local={"clusterQueue": "other"})
     other["metadata"]["name"] = local["metadata"]["name"] = "other"
@@ -159,7 +162,7 @@ def test_quotas_that_exceed_the_nodes_only_together_are_lowered_together(tmp_pat
     assert any("team to 2 and of ClusterQueue other to 3" in each.changes[0] for each in problem.fixes)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_deleted_pods_free_their_resource_quota(tmp_path):
     fix = first_fixes(tmp_path, REPORTS["volcano#1105"][0])["every_gang_can_start"]
     assert "lower the request" in fix
@@ -193,7 +196,7 @@ def test_a_misspelled_priority_class_is_corrected(tmp_path):
     assert "priorityClassName of Job default/x to high" in first_fixes(tmp_path, objects)["default/x"]
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["objects1"])
 @pytest.mark.parametrize(
     ("objects", "is_resubmitted"),
     [
@@ -230,6 +233,7 @@ def test_quota_above_the_nodes_is_reported_once_and_not_with_a_topology(tmp_path
     assert counts == [0, 1]
 
 
+@pytest.mark.extended
 def test_waiting_behind_a_workload_that_has_outlived_its_job_is_not_promised_to_help(tmp_path):
     def outlook(objects):
         pending = prospects(cluster_of(tmp_path, objects), "kueue").pending

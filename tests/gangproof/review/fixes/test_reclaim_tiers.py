@@ -21,6 +21,7 @@ def service(name, running, waiting=0):
     return [queue(name, reclaimable=True, deserved={"cpu": 2}), group | {"status": {"phase": "Running"}}, *pods]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("guard", ["capacity", "proportion"])
 def test_the_tiers_are_the_cause_and_moving_one_ends_the_loop(tmp_path, guard):
     tiers = [

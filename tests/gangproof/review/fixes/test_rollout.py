@@ -95,6 +95,7 @@ def test_proofs_are_not_used_if_the_scheduler_acts_before_a_rule_is_tightened(tm
     assert not uses_proofs("2")
 
 
+@pytest.mark.extended
 def test_a_fix_that_ends_with_an_uncordon_keeps_the_proofs(tmp_path, monkeypatch):
     kept, check = [], Rollout.stays_within_last_rules
     monkeypatch.setattr(Rollout, "stays_within_last_rules", lambda self: kept.append(check(self)) or kept[-1])
@@ -114,6 +115,7 @@ def test_a_job_that_backs_off_can_be_overtaken(tmp_path):
     assert after.rivals("default/x") == {"default/y"}
 
 
+@pytest.mark.extended
 def test_a_race_that_only_the_model_knows_is_respected(tmp_path, monkeypatch):
     objects = [node(2), volcano_queue("default", state="Closed"), PLAIN, volcano_job("x", 2), volcano_job("y", 2)]
     patch = tmp_path / "open.json"
@@ -134,6 +136,7 @@ def test_a_race_that_only_the_model_knows_is_respected(tmp_path, monkeypatch):
     assert starts_now() == (False, False)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("may_wait", "is_acceptable"), [(False, None), (True, True)])
 def test_what_if_does_not_know_which_queue_gets_new_quota_first(tmp_path, may_wait, is_acceptable):
     queues = two_cluster_queues(cohortName="all")
@@ -144,6 +147,7 @@ def test_what_if_does_not_know_which_queue_gets_new_quota_first(tmp_path, may_wa
     assert found.is_acceptable() is is_acceptable
 
 
+@pytest.mark.extended
 def test_a_fix_whose_steps_cannot_be_followed_is_only_likely(tmp_path, monkeypatch):
     def too_many(self):
         raise Exhausted("there are too many states")

@@ -44,6 +44,7 @@ def test_the_searches_of_a_command_stay_within_its_total(tmp_path, clock, system
     assert clock.seconds <= total
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize("total", [0, 3, 10, 30, 100])
 def test_a_cut_comparison_hides_no_regression(tmp_path, clock, total):
     work = [yunikorn_conf({"name": "a"}), yunikorn_job("x", 3), yunikorn_job("y", 3)]

@@ -54,6 +54,7 @@ def admitted(name, count, owner):
     return obj(KUEUE, "Workload", name, metadata=owned_by("Job", owner), spec=spec, status=status)
 
 
+@pytest.mark.extended
 def test_a_job_that_kueue_has_skipped_is_touched(tmp_path):
     conf = kueue_conf(managedJobsNamespaceSelector={"matchLabels": {"managed": "true"}})
     first, *_ = fixes(tmp_path, node(4), obj("v1", "Namespace", "default"), conf, *kueue_queues(), suspended("x", 1))
@@ -81,6 +82,7 @@ def test_a_partly_admitted_job_is_submitted_again_at_its_full_size(tmp_path):
     assert [each["spec"]["parallelism"] for each in after.value["items"] if each["kind"] == "Job"] == [3]
 
 
+@pytest.mark.extended
 def test_a_soft_spread_has_no_min_domains(tmp_path):
     rule = {"maxSkew": 1, "minDomains": 3, "topologyKey": "os", "whenUnsatisfiable": "DoNotSchedule"}
     spread = volcano_job("x", 3, topologySpreadConstraints=[rule | {"labelSelector": {"matchLabels": {"a": "b"}}}])
@@ -98,6 +100,7 @@ def test_a_closing_queue_is_not_patched(tmp_path):
     assert not [each for each in map(script, found) if "volcano.sh/old" in each]
 
 
+@pytest.mark.extended
 def test_a_bare_pod_leaves_the_group_that_was_made_for_it(tmp_path):
     marks = {"annotations": {"scheduling.k8s.io/group-name": "g"}}
     bare = pod("p", "volcano", marks, nodeSelector={"os": "linx"})

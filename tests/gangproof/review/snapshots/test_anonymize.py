@@ -85,6 +85,7 @@ def with_private_types(objects: list[dict[str, Any]]) -> list[dict[str, Any]]:
     return objects
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("name", [name for name in samples() if name.startswith("every kind")])
 def test_no_name_survives_in_a_type_a_group_or_a_key(name: str) -> None:
     objects, system = with_private_types(samples()[name][0]), samples()[name][1]
@@ -140,7 +141,7 @@ words = st.sampled_from(["master", "mast", "masters", "default", "0", "12", "1a"
 )
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(st.sets(st.lists(words, min_size=1, max_size=3).map("-".join), max_size=8))
 def test_names_stay_distinct_and_in_order(names: set[str]) -> None:
     new = [each["metadata"]["name"] for each in anonymized([make("v1", "Node", name) for name in sorted(names)])]

@@ -71,6 +71,7 @@ def watched(value: Any, rule: FieldRule | None, path: str, dropped: set[str]) ->
     return result
 
 
+@pytest.mark.extended
 def test_no_reader_looks_up_a_field_that_a_snapshot_drops(monkeypatch: pytest.MonkeyPatch) -> None:
     dropped: set[str] = set()
     clusters, parse, string_map = samples(), roots.parse_yaml, Field.string_map
@@ -192,6 +193,7 @@ def redacted(objects: list[dict[str, Any]]) -> list[dict[str, Any]]:
 WHOLE = [name for name in samples() if name.startswith(("every kind", "live"))]
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("name", WHOLE)
 def test_no_planted_secret_survives_and_the_cluster_is_the_same(name: str) -> None:
     (objects, system), secret = samples()[name], "hunter2"

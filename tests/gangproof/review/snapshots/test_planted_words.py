@@ -70,7 +70,7 @@ def with_rare_places() -> Iterator[dict[str, Any]]:
     yield make("workload.codeflare.dev/v1beta2", "AppWrapper", "w", "ml", spec={"components": [component]})
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=6)
 @pytest.mark.parametrize("in_values", [False, True], ids=["keys", "values"])
 @pytest.mark.parametrize("where", PLANTINGS)
 def test_no_planted_word_survives(where: str, in_values: bool) -> None:

@@ -99,6 +99,7 @@ def test_volumes_and_the_autoscaler_keep_only_what_is_read() -> None:
     assert kept[0]["spec"] == {"nodeAffinity": affinity, "csi": {}}
 
 
+@pytest.mark.extended
 def test_a_registered_kind_is_collected(server: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert "sweeps.example.test" not in take_snapshot().objects
     monkeypatch.setitem(ADAPTERS, ("example.test", "Sweep"), lambda obj, index: [])
@@ -352,6 +353,7 @@ def test_only_the_image_of_a_scheduler_is_kept_and_without_its_registry() -> Non
     assert pod["spec"]["containers"] == [{"image": "vc-scheduler:v1.13.0"}, {"image": "yunikorn:scheduler-1.7.0"}, {}]
 
 
+@pytest.mark.extended
 def test_a_sign_in_prompt_is_shown_while_kubectl_waits(server: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (server / "kubectl").write_text("#!/bin/sh\necho 'Enter the code ABCD' >&2\nexec sleep 60\n")
     with pytest.raises(InputError, match="its message above"):

@@ -21,6 +21,7 @@ def urgent(size):
     return [group, *pods]
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(
     ("minimum", "size", "notes", "starts"),
     [

@@ -101,7 +101,7 @@ def test_a_pod_that_is_not_ready_uses_up_a_new_budget(asked):
     assert asked(NODES, ready, failing, new, drain=["n1"]).refusing_budgets == ("default/a",)
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["kubernetes", "volcano"])
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_an_unbound_daemon_set_pod_goes_with_its_node(system, asked):
     terms = [{"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["n2"]}]}]

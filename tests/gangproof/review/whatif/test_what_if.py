@@ -150,6 +150,7 @@ def test_the_services_of_another_scheduler_move_when_their_node_is_drained(ask, 
     assert (found, answer["requeued"], answer["lost"]) == (status, ["default/web-0"], [])
 
 
+@pytest.mark.extended(only=["default"])
 @pytest.mark.parametrize("scheduler", ["yunikorn", "default-scheduler"])
 def test_the_replacements_of_a_drain_come_before_a_submitted_gang(ask, scheduler):
     owner = {"ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "controller": True}]}
@@ -173,6 +174,7 @@ def test_new_nodes_start_a_gang_and_the_page_compares_both(ask, tmp_path):
     assert 'id="changes"' in (tmp_path / "page.html").read_text()
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     ("argument", "patch"),
     [

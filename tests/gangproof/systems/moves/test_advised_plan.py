@@ -198,6 +198,7 @@ def test_a_name_that_is_no_kubernetes_name_gets_no_commands(cluster):
     assert not plan["commands"]
 
 
+@pytest.mark.slow
 def test_all_commands_give_one_plan(cluster, tmp_path_factory):
     file = cluster(3, work("a", "0", kind="Pod"), work("web", "1122")).written()
     plan = stranded(file)["advised_plan"]
@@ -210,6 +211,7 @@ def test_all_commands_give_one_plan(cluster, tmp_path_factory):
     assert plan["commands"][0] in (folder / "page.html").read_text()
 
 
+@pytest.mark.slow
 def test_the_picture_has_only_the_nodes_that_change(tmp_path):
     report = gp.compare(Objects(fragmented(Random(1), 40), "kubernetes", tmp_path).written(), witness=False)
     plan = report.plans["kubernetes"]

@@ -42,6 +42,7 @@ def test_the_lesser_harm_is_chosen_and_named(cluster, worse, lesser, nodes):
     assert (evicted(plan), harms(plan)) == (["lesser-0"], {lesser: ["ml/lesser"]} if lesser else {})
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize(("budgets", "sizes"), [([], [1, 1, 1]), ([budget("web", 3)], [2, 1])])
 def test_a_service_keeps_a_ready_replica(cluster, system, budgets, sizes):
@@ -65,6 +66,7 @@ def test_the_replica_of_a_leader_worker_set_is_a_group(cluster, groups, is_outag
     assert (harm_by_pod(gp.load(objects.written()).cluster)["ml/llm-0"] is Harm.OUTAGE) == is_outage
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(("defaults", "moved"), [({}, []), ({"memory": "16Gi"}, ["web-0"])])
 def test_a_pod_stays_that_lacks_the_limit_which_a_later_quota_demands(cluster, defaults, moved):
     quota = make("v1", "ResourceQuota", "later", "ml", spec={"hard": {"limits.memory": "9Ti"}})
@@ -80,6 +82,7 @@ def with_refused_pod(cluster, system, kind, *others):
     return cluster(2, work("small", "0", kind=kind), *others, objects=[limit], system=system)
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("kind", ["Deployment", "Job"])
 def test_a_pod_that_would_be_refused_stays(cluster, system, kind):

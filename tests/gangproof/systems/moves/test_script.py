@@ -77,6 +77,7 @@ def test_each_call_names_its_cluster_and_each_eviction_its_pod(paste):
     assert all(f"--context={ODD_CONTEXT} " in call for call in calls)
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("how", ["fail", "interrupt"])
 def test_only_the_clean_up_follows_any_step_that_stops(paste, how):
     _, whole = paste()

@@ -171,6 +171,7 @@ def test_several() -> None:
 MACHINE = machine()
 
 
+@pytest.mark.extended
 @given(st.text(max_size=30) | st.text(alphabet="clokphase[]()app1 <>=+-*/%'\",.:{}ifornt0\n#\\", max_size=40))
 def test_any_text_is_read_or_refused(text: str) -> None:
     with contextlib.suppress(QueryError):

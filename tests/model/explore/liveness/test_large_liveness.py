@@ -192,6 +192,7 @@ def test_a_long_stem_and_a_long_loop() -> None:
     assert (answer.trace.loop_start, len(answer.trace)) == (500, 1_500)
 
 
+@pytest.mark.slow
 def test_the_same_answer_with_any_number_of_threads() -> None:
     """The lasso is also the same."""
     for machine in (wheels(4, 8, exit_on_all=True), pairs(5), chain(300)):

@@ -175,6 +175,7 @@ def maze(number: int) -> Machine:
     return m
 
 
+@pytest.mark.slow
 def test_stems_in_a_maze_change_the_fewest_cells() -> None:
     seen: Counter[str] = Counter()
     for number in range(60):
@@ -217,6 +218,7 @@ def compare_with_exact(seed: int, reason: str, exhaust: Callable[[], None]) -> C
     return seen
 
 
+@pytest.mark.slow
 def test_too_many_pairs_give_a_greedy_loop(monkeypatch: pytest.MonkeyPatch) -> None:
     reason = "there are too many combinations of fairness conditions"
     seen = compare_with_exact(22, reason, lambda: monkeypatch.setattr(shortest, "_MAX_PAIRS", 0))

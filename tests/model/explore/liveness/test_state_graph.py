@@ -22,6 +22,7 @@ from tests.model.explore.liveness.test_random_liveness import machine_of, random
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("seed", range(4))
 def test_verdicts_and_traces_do_not_depend_on_how_it_is_built(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     rnd = random.Random(seed)
@@ -34,6 +35,7 @@ def test_verdicts_and_traces_do_not_depend_on_how_it_is_built(seed: int, monkeyp
     assert [explore(machine).properties for machine in machines] == recorded
 
 
+@pytest.mark.extended(cases=4)
 @pytest.mark.parametrize("way", ["recorded", "overflowed", "built", "part"])
 @pytest.mark.parametrize("threads", [1, 2])
 def test_the_edges_are_the_steps(way: str, threads: int, monkeypatch: pytest.MonkeyPatch) -> None:

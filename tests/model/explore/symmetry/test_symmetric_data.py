@@ -74,13 +74,15 @@ def mixed(order: Order, apps: int = 3, nodes: int = 2) -> Machine:
     return m
 
 
-@pytest.mark.subset(1)
+@pytest.mark.extended(only=["2-1-Order.FIFO", "1-2"])
+@pytest.mark.subset(2)
 @pytest.mark.parametrize("order", Order)
 @pytest.mark.parametrize(("apps", "nodes"), [(2, 1), (1, 2), pytest.param(2, 2, marks=pytest.mark.slow)])
 def test_orbits_are_exact(order: Order, apps: int, nodes: int) -> None:
     check_symmetric_agreement(mixed(order, apps, nodes))
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("order", Order)
 def test_verdicts_match_the_full_search(order: Order) -> None:
     whole, some = explore(mixed(order)), explore(mixed(order), symmetry=True)

@@ -54,6 +54,7 @@ class Phase(enum.Enum):
     DONE = 2
 
 
+@pytest.mark.extended
 def test_batches_shrink_with_the_number_of_permutations() -> None:
     """The stop callback is polled often, however many permutations each successor needs."""
     asked: list[int] = []
@@ -206,7 +207,7 @@ def wide(elements: int, fields: int, values: int, steps: int = 3) -> Machine:
     return m
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(("fields", "values", "words"), [(2, 8, 1), (3, 1 << 10, 2), (3, 1 << 20, 4), (4, 1 << 30, 8)])
 def test_states_of_many_words(fields: int, values: int, words: int) -> None:
     machine = wide(4, fields, values)
@@ -399,6 +400,7 @@ def test_liveness_is_unknown_up_to_symmetry() -> None:
     assert verdict.outcome is Outcome.UNKNOWN
 
 
+@pytest.mark.extended
 def test_a_trace_starts_in_the_first_of_many_initial_states(monkeypatch: pytest.MonkeyPatch) -> None:
     """The 2^16 initial states, of which 17 are canonical, are not enumerated in Python."""
     machine = Machine("wide")

@@ -89,7 +89,7 @@ def test_draws_find_what_two_small_ranges_find(without_diagrams):
     assert result.scopes[-1].scope.parameters == {"first": (2, 1, 2, 2, 1, 2), "slip": 2}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_box_that_is_too_costly_to_open_is_opened_with_narrower_ranges(without_diagrams, monkeypatch):
     open_or_narrow = small_values.open_or_narrow
 

@@ -173,6 +173,7 @@ def with_few_elements(jobs: int = 1, queues: int = 1, quota: int = 2, is_joint: 
     return m
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(("is_joint", "word"), [(True, "and"), (False, "or")])
 def test_the_answer_claims_two_sizes_together_only_if_they_were_searched_together(is_joint, word):
     result = gangproof.check(with_few_elements, draws=60, is_joint=is_joint)

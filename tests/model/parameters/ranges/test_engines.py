@@ -83,7 +83,7 @@ def compare(recipe):
 
 
 @pytest.mark.parametrize(
-    "examples", [pytest.param(20, marks=pytest.mark.extended), pytest.param(150, marks=pytest.mark.slow)]
+    "examples", [pytest.param(8, marks=pytest.mark.extended), pytest.param(150, marks=pytest.mark.slow)]
 )
 def test_both_engines_agree_with_plain_builds_at_each_set(examples):
     depending = Counter()

@@ -68,7 +68,7 @@ FAULTS = [
 ]
 
 
-@pytest.mark.extended(cases=3)
+@pytest.mark.extended(only=["total() < quota", "does not write reals"])
 @pytest.mark.parametrize(
     ("build", "claim", "edits", "given"), FAULTS, ids=[f"{b.__name__} {e[0].what}" for b, _, e, _ in FAULTS]
 )
@@ -327,7 +327,7 @@ SLICES = [
 ]
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(("build", "conservation"), SLICES, ids=[build.__name__ for build, _ in SLICES])
 def test_slices_hold_for_any_size(build: Callable[..., Machine], conservation: str) -> None:
     proof = proved(build)
@@ -335,6 +335,7 @@ def test_slices_hold_for_any_size(build: Callable[..., Machine], conservation: s
     assert proof[conservation].method is Method.ANY_SIZE
 
 
+@pytest.mark.slow
 def test_some_step_is_always_possible_in_gang() -> None:
     told = proved(gang, properties=("deadlock_free",))["deadlock_free"]
     assert told.verdict.outcome is Outcome.HOLDS
@@ -381,6 +382,7 @@ def test_proofs_of_many_machines_agree_with_exploration(machine: Machine) -> Non
     holds_where_explored(machine, range(1, 5), 500)
 
 
+@pytest.mark.slow
 def test_witnesses_inside_summands_terminate() -> None:
     def build(jobs: int) -> Machine:
         m = Machine("beaten")

@@ -414,8 +414,8 @@ def test_the_claim_has_the_limits_of_a_size_that_it_relies_on(is_rejected: Any, 
 # ---- against the explorer
 
 
-@pytest.mark.extended(cases=3)
-@pytest.mark.subset(3)
+@pytest.mark.extended(only=["8"])
+@pytest.mark.subset(5)
 @pytest.mark.parametrize("seed", range(6, 14))
 def test_induction_alone_proves_no_generated_fault(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     """The search for counterexamples would end most of them before the later attempts."""
@@ -423,7 +423,7 @@ def test_induction_alone_proves_no_generated_fault(seed: int, monkeypatch: pytes
     assert not open_specs.judge(seed).contradictions
 
 
-@pytest.mark.extended(cases=3)
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("seed", range(6))
 def test_no_proof_of_a_generated_spec_contradicts_the_explorer(seed: int) -> None:
     assert not open_specs.judge(seed).contradictions

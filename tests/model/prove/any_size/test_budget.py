@@ -201,6 +201,7 @@ def test_more_effort_is_not_advised_for_a_query_that_is_too_large(monkeypatch):
     assert failed.advice == SIMPLIFY_IT
 
 
+@pytest.mark.slow
 def test_a_possible_deadlock_is_shown_as_a_whole_state():
     failed = gangproof.prove(pool, any_size=True, only="deadlock_free")["deadlock_free"]
     assert "--effort" not in failed.verdict.how
@@ -208,6 +209,7 @@ def test_a_possible_deadlock_is_shown_as_a_whole_state():
     assert failed.blocked.parameters["jobs"] == len(failed.blocked.state)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("sizes", "is_advised"), [({"jobs": 4, "nodes": 2}, True), ({"jobs": 27, "nodes": 15}, False)])
 def test_check_is_advised_only_at_sizes_that_it_can_explore(sizes, is_advised):
     verdict = PropertyVerdict("fits", "always", Outcome.UNKNOWN, "not inductive")

@@ -74,7 +74,7 @@ def retrying(
     return m
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_design_with_three_timers_never_deadlocks(tmp_path: Path) -> None:
     opened = ["size", "small", "large", "wait"]
     proof = gangproof.prove(retrying, only="deadlock_free", any_values=opened, certificate=tmp_path / "proof.smt2")

@@ -75,6 +75,7 @@ def family(most: Callable[[Any], int], given: int = 2) -> Family:
     return family_of(build, {"jobs": given, "slots": 2})
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("odd", [4, 6, 7, 40, 99])
 def test_a_spec_that_is_another_one_at_a_size_it_compares_with_is_refused(odd: int) -> None:
     """It is one machine at all sizes that are tried without looking, and another at ``odd`` jobs."""
@@ -88,6 +89,7 @@ def test_a_spec_that_is_another_one_at_a_size_it_compares_with_is_refused(odd: i
     assert proof["low"].verdict.outcome is Outcome.VIOLATED
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(
     "compare", [operator.lt, operator.le, operator.gt, operator.ge, operator.eq, operator.ne], ids=lambda f: f.__name__
 )
@@ -312,7 +314,7 @@ def test_a_machine_that_is_resized_is_a_family() -> None:
     assert family_of(at_size(spec(2, 2)), {"size": 2}).sizes == {"size": ("Job", "Slot")}
 
 
-@pytest.mark.extended(cases=2)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("build", [gang, kubernetes_slice, volcano_slice, yunikorn_slice])
 def test_shipped_specs_are_families(build: Callable[..., Machine]) -> None:
     defaults = {n: p.default for n, p in inspect.signature(build).parameters.items()}

@@ -36,7 +36,7 @@ def test_a_design_is_proved_for_any_size(design) -> None:
     assert all(proof.any_size.sorts.values())
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_a_proof_with_several_comparisons_needs_no_lucky_models(seed: int) -> None:
     design = assume_and_bind
@@ -48,13 +48,14 @@ def test_a_proof_with_several_comparisons_needs_no_lucky_models(seed: int) -> No
     assert proof.outcome is Outcome.HOLDS
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(("size", "quota"), [(20, 1000), (200, 500)])
 def test_fixed_amounts_may_be_large(size: int, quota: int) -> None:
     proof = prove_any_size(slots, defaults(slots) | {"size": size, "quota": quota}, properties=["safe"])
     assert proof.outcome is Outcome.HOLDS
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("swaps_early", [False, True])
 def test_the_lemma_of_admission_is_among_the_first_guesses(swaps_early: bool) -> None:
     deadline = Deadline(None)
@@ -84,6 +85,7 @@ def test_a_count_is_compared_with_the_size_of_its_sort(spare: int, outcome: Outc
     assert prove_any_size(barrier, {"nodes": 2}, properties=["safe"], any_values=["nodes"]).outcome is outcome
 
 
+@pytest.mark.extended(cases=8)
 @pytest.mark.parametrize("design", OPEN)
 def test_the_logic_alone_refuses_a_fault(design) -> None:
     """In a real proof, the explorer and the random runs would hide an unsound law, because they see the fault first."""

@@ -59,6 +59,7 @@ def test_a_cache_in_an_imported_module_is_noticed(write: Write, imported) -> Non
         family(module.design)
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("line", ["from team import limits", "import team.limits as limits"])
 def test_a_cache_in_a_module_of_a_package_is_noticed(write: Write, tmp_path: Path, line: str) -> None:
     (tmp_path / "team").mkdir()
@@ -113,6 +114,7 @@ def test_an_action_that_only_large_sizes_lack_is_noticed(write: Write) -> None:
         family_of_sizes(with_text(write("quick = False", **QUICK, declaration=declaration), CACHE))
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     "costly",
     [
@@ -139,6 +141,7 @@ def test_a_script_that_proves_is_not_run_again(write: Write, imported, tmp_path:
     assert log.read_text() == "ran"
 
 
+@pytest.mark.slow
 def test_coverage_goes_on_after_a_proof(write: Write, tmp_path: Path) -> None:
     script = tmp_path / "script.py"
     script.write_text(

@@ -33,7 +33,7 @@ OPEN = ("size", "quota")
 prove = functools.partial(gangproof.prove, any_values=OPEN, only="served", samples=1_000)
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("design", [backoff, preemption, arrivals])
 def test_a_design_with_loops_is_proved_and_certified(design, tmp_path):
     path = tmp_path / "proof.smt2"
@@ -54,7 +54,7 @@ def test_starvation_at_large_values_has_no_proof(design):
     assert "@m.auxiliary" in failed.advice
 
 
-@pytest.mark.extended
+@pytest.mark.extended(only=["20"])
 @pytest.mark.parametrize("unfair_from", [0, 20])
 def test_the_deductions_of_a_right_design_prove_no_faulty_one(unfair_from, tmp_path):
     prove(backoff, certificate=tmp_path / "proof.smt2")
@@ -68,7 +68,7 @@ def test_the_deductions_of_a_right_design_prove_no_faulty_one(unfair_from, tmp_p
         assert (Checks(family, outline, deadline).solve().answer is Answer.VERIFIED) == (not unfair_from)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_stated_rank_helps_although_some_steps_leave_it_alone():
     with mock.patch.object(Finder, "visit", return_value=()):
         failed = prove(pairing, any_values=["size"], weight=0)["served"]
@@ -79,7 +79,7 @@ def test_a_stated_rank_helps_although_some_steps_leave_it_alone():
     assert prove(pairing, any_values=["size"]).outcome is Outcome.HOLDS
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_failed_rank_does_not_hide_why_the_loops_have_no_proof():
     with mock.patch.object(Finder, "visit", return_value=()):
         plain = prove(backoff, unfair_from=20)["served"]

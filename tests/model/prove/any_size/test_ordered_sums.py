@@ -46,6 +46,7 @@ def semaphore(jobs: int, each: int, faulty: bool) -> Machine:
     return m
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("each", [1, 2])
 def test_it_is_proved(each: int) -> None:
     assert prove_any_size(semaphore, {"jobs": 3, "each": each, "faulty": False}).outcome is Outcome.HOLDS

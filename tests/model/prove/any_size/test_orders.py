@@ -136,6 +136,7 @@ def choosing(
     return m
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("gang", "node"),
     [
@@ -199,6 +200,7 @@ def failed_check(precedes) -> str | None:
         return Checks(family, outline, Deadline(None)).solve().problem
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("precedes", [TRUE, no(same(EARLIER, LATER))], ids=["reflexive", "not transitive"])
 def test_an_order_must_be_strict(precedes) -> None:
     assert not is_proved(precedes)

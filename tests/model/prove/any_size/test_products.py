@@ -92,7 +92,7 @@ def prove(spec, **options):
     return gangproof.prove(spec, only="within_quota", any_values=["size", "request", "quota"], **options)
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("spec", [reserving, dividing])
 def test_a_count_times_a_request_needs_only_the_laws(spec, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Query, "_refute_by_all_means", Query._refute_termwise)

@@ -90,6 +90,7 @@ def test_fairness_must_be_the_same_at_every_size(any_values):
     assert outcome("values_in_range", 30) is Outcome.HOLDS
 
 
+@pytest.mark.slow
 def test_the_answer_says_what_ends_means():
     proof = gangproof.prove(spec_with(), any_values=["size", "quota"], only=CLAIMS)
     assert proof.outcome is Outcome.HOLDS
@@ -98,6 +99,7 @@ def test_the_answer_says_what_ends_means():
     assert proof[DEADLOCK_FREE].to_json()["stages"][-1].startswith("false")
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("fault", FAULTS)
 def test_a_fault_that_needs_a_large_value_has_no_proof(fault):
     claim, changes = FAULTS[fault]
@@ -106,7 +108,7 @@ def test_a_fault_that_needs_a_large_value_has_no_proof(fault):
     assert proved_blindly(spec, claim).outcome is Outcome.UNKNOWN
 
 
-@pytest.mark.extended(cases=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", FAULTS)
 def test_a_fault_that_needs_a_large_value_is_found(fault):
     claim, changes = FAULTS[fault]
@@ -116,6 +118,7 @@ def test_a_fault_that_needs_a_large_value_is_found(fault):
     assert claim in found.command
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize(
     ("changes", "holding"),
     [
@@ -139,7 +142,7 @@ def test_an_idle_step_is_no_deadlock_to_the_explorer_but_earns_no_proof():
     assert all(claim.outcome is Outcome.UNKNOWN for claim in proved_blindly(spec).properties)
 
 
-@pytest.mark.extended(cases=2)
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("design", OPEN_VALUES)
 def test_every_gang_of_a_small_design_ends(design):
     proof = gangproof.prove(design, any_values=OPEN_VALUES[design], only=[DEADLOCK_FREE, "every_gang_ends"])

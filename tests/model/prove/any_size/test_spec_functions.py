@@ -167,6 +167,7 @@ CHECKS = {
 }
 
 
+@pytest.mark.extended(cases=10)
 @pytest.mark.parametrize("name", CHECKS)
 def test_the_proof_assumes_just_what_python_accepts(write: Write, name: str) -> None:
     python, parts = CHECKS[name]
@@ -254,6 +255,7 @@ def test_the_module_gets_its_builtins_back(write: Write) -> None:
     assert "len" not in loaded.instance.written.__globals__
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("python", "parts", "claim"),
     [
@@ -441,6 +443,7 @@ PROBES = {
 QUICK = {**NUMBER, "taken": "need[j] + (1 if quick else 0)"}
 
 
+@pytest.mark.extended(cases=27)
 @pytest.mark.parametrize("name", PROBES)
 def test_a_probe_that_a_stand_in_cannot_answer_is_refused(write: Write, name: str) -> None:
     spec = write(PROBES[name], **QUICK)
@@ -451,6 +454,7 @@ def test_a_probe_that_a_stand_in_cannot_answer_is_refused(write: Write, name: st
         family_of(loaded.build, loaded.parameters)
 
 
+@pytest.mark.extended(cases=18)
 @pytest.mark.parametrize("name", PROBES)
 def test_a_probe_is_noticed_without_source(write: Write, name: str) -> None:
     with pytest.raises(Unreadable, match=r"jobs.* at <string>:\d+"):
@@ -515,6 +519,7 @@ def test_a_comparison_behind_a_test_of_the_class_is_found(write: Write) -> None:
         family_of(loaded.build, loaded.parameters)
 
 
+@pytest.mark.extended(cases=6)
 @pytest.mark.parametrize(
     "python",
     [
@@ -557,7 +562,7 @@ SAME_FOR_ALL = {
 }
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize("name", SAME_FOR_ALL)
 def test_python_that_does_the_same_for_all_values_keeps_its_proof(write: Write, name: str) -> None:
     spec = write(SAME_FOR_ALL[name], **NUMBER)
@@ -623,6 +628,7 @@ def test_a_derived_default_can_be_open_by_itself(derived: Path) -> None:
 # ---- advice
 
 
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("domain", ["range(quota + 1)", "range(0, max(sizes) + 1)"])
 def test_the_corrected_line_opens_a_range(write: Write, domain: str) -> None:
     file = Path(write(domain=domain))

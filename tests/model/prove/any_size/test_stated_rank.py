@@ -83,7 +83,7 @@ def test_a_stated_rank_is_proved_and_certified(tmp_path):
     assert proof.certified == 1
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.usefixtures("_no_guesses")
 @pytest.mark.parametrize(
     ("rank", "held", "shown"),
@@ -100,7 +100,7 @@ def test_a_wrong_rank_is_shown_with_its_values(rank, held, shown):
     assert all(text in failed.advice for text in shown)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_search_goes_on_after_a_wrong_rank():
     assert prove(Stated.RISES).outcome is Outcome.HOLDS
 
@@ -116,6 +116,7 @@ def test_a_rank_changes_no_digest_and_is_stored():
     assert not any("rank" in node for node in to_nodes(plain))
 
 
+@pytest.mark.extended
 def test_a_rank_follows_a_variation():
     replaced = Variation(filling()).replace_helper("waiting", lambda: 20)
     assert repr(replaced.properties[0].remarks.rank[0]) == "41"

@@ -76,6 +76,7 @@ def agree(machine: Machine, most: int) -> int:
     return count
 
 
+@pytest.mark.extended
 @RANDOM
 @given(families(200))
 def test_weakest_preconditions_agree_with_the_interpreter(machine: Machine) -> None:

@@ -25,7 +25,7 @@ def opened_and_fixed(spec: str | Callable[..., Machine]) -> tuple[set[str], set[
     return extent.open_parameters, {*widest.why_fixed, *extent.fixed_sizes}
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     ("limit", "fixed"),
     [
@@ -44,7 +44,7 @@ def test_only_what_cannot_be_open_stays_fixed(limit: Callable[..., Any], fixed: 
     assert opened_and_fixed(build) == ({"jobs", "size", "quota"} - fixed, fixed)
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("fixed", ["jobs", "size"])
 def test_the_proof_takes_over_the_family_although_a_number_stays_fixed(fixed: str) -> None:
     def build(jobs: int = 2, size: int = 3, quota: int = 4) -> Machine:

@@ -206,6 +206,7 @@ def test_a_file_that_is_no_text_is_bad_input(tmp_path: Path) -> None:
         read_certificate(tmp_path / "file")
 
 
+@pytest.mark.extended
 def test_comments_and_line_breaks_do_not_matter(text: str, gang: Machine, tmp_path: Path) -> None:
     plain = re.sub(r"\s+", " ", re.sub(r";.*", "", text)).replace(") (", ")\n(")
     assert checked(plain, gang, tmp_path).answer is Answer.VERIFIED

@@ -83,6 +83,7 @@ def test_a_lemma_about_all_elements_is_about_cells(
         checked(text.replace(old, new, 1), gang, tmp_path)
 
 
+@pytest.mark.extended
 def test_a_lemma_missing_an_instance_is_refused(text: str, gang: Machine, tmp_path: Path) -> None:
     """In the place of one element stands another, in both states."""
     for mark in ("", "'"):
@@ -128,7 +129,7 @@ def test_certificates_of_random_machines_verify(machine: Machine, tmp_path_facto
         assert checked(found.text, machine, tmp_path_factory.mktemp("random")).answer is Answer.VERIFIED
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @settings(RANDOM, max_examples=example_count(15, full=180))
 @given(machine=machines(200))
 def test_certificates_of_many_machines_verify(machine: Machine, tmp_path_factory: pytest.TempPathFactory) -> None:
@@ -184,7 +185,7 @@ def test_short_runs_are_part_of_two_steps_of_induction(tmp_path: Path) -> None:
     assert found.problem == "this check fails: the invariant holds in every run of 1 steps"
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("answered", [0, 1, 9])
 def test_interrupted_shrinking_still_gives_a_proof(
     answered: int, gang: Machine, monkeypatch: pytest.MonkeyPatch, tmp_path: Path

@@ -55,6 +55,7 @@ def test_every_decision_is_valid(seed: int, options: Options) -> None:
         latched |= {group for group, condition in world.scheduler.conditions.items() if condition.status}
 
 
+@pytest.mark.extended
 @settings(max_examples=example_count(40), deadline=None)
 @given(SEEDS, OPTIONS)
 def test_no_node_is_overfull_or_wrong(seed: int, options: Options) -> None:
@@ -91,6 +92,7 @@ def test_a_rollback_restores_the_snapshot(seed: int, options: Options) -> None:
         world.step()
 
 
+@pytest.mark.extended
 @settings(max_examples=example_count(60), deadline=None)
 @given(SEEDS, OPTIONS)
 def test_the_index_answers_as_the_plain_rule(seed: int, options: Options) -> None:
@@ -129,6 +131,7 @@ def test_the_index_changes_nothing(seed: int, options: Options) -> None:
         assert with_index.step() == without.step()
 
 
+@pytest.mark.extended
 @settings(max_examples=example_count(30), deadline=None)
 @given(clusters(max_nodes=6, max_apps=5), st.sampled_from(ScoringStrategy), SEEDS)
 def test_the_index_draws_the_same_ties(cluster: Cluster, strategy: ScoringStrategy, seed: int) -> None:

@@ -256,6 +256,7 @@ def test_a_cluster_queue_without_a_namespace_selector_admits_nothing() -> None:
     assert codes(run(*objects, waiting("w", 1))) == {"w": ReasonCode.REJECTED}
 
 
+@pytest.mark.extended
 def test_a_workload_that_is_evicted_often_during_a_long_reclaim_is_in_no_loop() -> None:
     queues = [*queue("q", {"a": 240}, preemption={"reclaimWithinCohort": "Any"}), *queue("r", {"a": 0})]
     borrowers = [waiting(f"old{i}", 4, at="r") | {"status": admitted(4, at="r")[0]["status"]} for i in range(60)]

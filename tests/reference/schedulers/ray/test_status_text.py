@@ -102,6 +102,7 @@ def test_a_wrong_line_is_named(tmp_path: Path, old: str, new: str, said: str) ->
     assert error.value.line == text.partition(old)[0].count("\n") + 1
 
 
+@pytest.mark.extended
 def test_a_part_of_the_text_is_refused(tmp_path: Path) -> None:
     lines = TEXTS["2.60"].read_text().splitlines()
     for end in range(1, len(lines) - 1):

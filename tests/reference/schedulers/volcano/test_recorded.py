@@ -17,7 +17,7 @@ def recorded(name: str) -> list[Json]:
     return [json.loads(line) for line in lines]
 
 
-@pytest.mark.extended(cases=40)
+@pytest.mark.extended(cases=20)
 @pytest.mark.parametrize("case", recorded("volcano.jsonl"), ids=lambda case: str(case["seed"]))
 def test_gangs_nodes_and_victims_are_a_real_outcome(case: Json) -> None:
     items = cluster(case["seed"])

@@ -182,6 +182,7 @@ def test_the_same_choices_give_the_same_records(cluster: Cluster, options: Optio
     assert run() == run()
 
 
+@pytest.mark.slow
 def test_long_walks_reach_every_event_and_transition() -> None:
     """Every event, outcome and state change occurs, so no invariant holds vacuously."""
     seen: set[object] = set()

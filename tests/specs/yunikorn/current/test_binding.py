@@ -103,6 +103,7 @@ def queues_keep_what_is_released(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(accounting, "give_back", give_back)
 
 
+@pytest.mark.extended(cases=2)
 @pytest.mark.parametrize(
     ("fault", "scope"),
     [

@@ -38,6 +38,7 @@ def replayed(scope: str, depth: int) -> Replayed:
     return replay(machine(scope), Replayer(machine(scope)), depth)
 
 
+@pytest.mark.slow
 def test_every_run_of_a_gang_of_one_is_replayed() -> None:
     """Its real pods are two: one takes the place of the placeholder, the other waits for the first."""
     done = replayed("size=1 reals=2", ALL)
@@ -162,7 +163,8 @@ def of_today() -> dict[str, Mutant]:
     return {m.name: m for m in mutants("yunikorn") if m.parameters["edition"] is Edition.CURRENT}
 
 
-@pytest.mark.subset(6)
+@pytest.mark.extended(cases=1)
+@pytest.mark.subset(14)
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=[] if name in AT_ONCE else [pytest.mark.slow]) for name in FOUND]
 )
@@ -180,7 +182,7 @@ def gives_nothing_up(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(cycle, "try_placeholder", lambda partition: None)
 
 
-@pytest.mark.extended(cases=2)
+@pytest.mark.extended(only=["placeholder_timeout"])
 @pytest.mark.parametrize(
     ("fault", "scope", "message"),
     [

@@ -96,7 +96,7 @@ def test_every_limit_has_a_documented_scope() -> None:
     assert {scope for _, *both, _ in BINDS for scope in both} <= {*ROWS, "the same"}
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize(
     ("action", "level", "scope", "broken"),
     one_in(
@@ -116,7 +116,7 @@ def test_a_limit_binds_in_its_documented_scope(action: str, level: str, scope: s
 # ---- crashes
 
 
-@pytest.mark.extended
+@pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("where", ["same", "other"])
 def test_reading_a_missing_parked_pod_crashes_the_core(where: str) -> None:
     """Without its guard, a replacement is confirmed whose real pod is no longer parked."""
@@ -127,7 +127,7 @@ def test_reading_a_missing_parked_pod_crashes_the_core(where: str) -> None:
     assert explore(faulty)["core_does_not_crash"].outcome is Outcome.VIOLATED
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_timeout_crashes_the_core_if_a_pending_pod_has_a_group_without_placeholders() -> None:
     """After a restart, only the groups with a recovered placeholder have counters."""
     assert checked("groups=2 reals=2 restarts=1")["core_does_not_crash"].outcome is Outcome.VIOLATED
@@ -136,7 +136,7 @@ def test_a_timeout_crashes_the_core_if_a_pending_pod_has_a_group_without_placeho
 # ---- memory
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_memory_binds_as_units_do() -> None:
     """A node with room for one pod behaves the same whichever resource is scarce."""
     scarce = checked("memory=1 placeholder_memory=1 real_memory=1")
@@ -147,7 +147,7 @@ def test_memory_binds_as_units_do() -> None:
 # ---- task groups
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_interpreter_agrees_on_task_groups() -> None:
     machine = load("yunikorn", "groups=2 timers=off repaired=true", CURRENT)
     slow, fast = assert_same_counts(machine)
@@ -155,7 +155,7 @@ def test_the_interpreter_agrees_on_task_groups() -> None:
     assert fast.outcome is Outcome.HOLDS
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_real_pod_replaces_a_placeholder_of_its_group() -> None:
     """Of three placeholders the second is alone in its group, so a real pod of that group goes nowhere else."""
     machine = load("yunikorn", "size=3 groups=2 timers=off repaired=true", CURRENT)
@@ -232,7 +232,7 @@ def test_transitions_match_the_upstream_table() -> None:
             assert {action for row in told for action in row} == actions, (name, pair)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_every_published_transition_is_shown_or_left_out_for_a_reason() -> None:
     for row in published():
         made_by = shown().get(row["machine"], {}).get((row["from"], row["to"]), set())

@@ -52,6 +52,7 @@ def test_the_right_design_is_verified(path: Path) -> None:
     assert [failed_check(*outline_for(path, claim)) for claim in CLAIMS] == [None, None]
 
 
+@pytest.mark.extended(cases=3)
 @pytest.mark.parametrize("fault", FAULTS)
 def test_its_lemmas_do_not_prove_a_faulty_design(path: Path, fault: str) -> None:
     claim, changes = FAULTS[fault]

@@ -329,7 +329,7 @@ def test_draining_a_refused_node_lets_an_ask_reserve_another() -> None:
     assert kept(partition) == {"n1": ["x"]}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_random_runs_reach_every_kind_of_event() -> None:
     happened = sum((run(seed, 100) for seed in range(30)), Counter())
     for what in ("schedule Allocated", "schedule Replaced", "release True", "remove_node True", "preempt True",

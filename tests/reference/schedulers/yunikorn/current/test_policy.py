@@ -97,7 +97,7 @@ def at_once(case: Case) -> Cluster:
     return replace(case.cluster, applications=tuple(job.application for job in case.workload.jobs))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @FEW
 @given(clusters() | crowded().map(at_once), st.sampled_from(GangStyle))
 @example(cluster([2], QUEUE, gang("resumes", "root.a", 3), gang("waits", "root.a", 1, submitted=1)), GangStyle.SOFT)
@@ -126,7 +126,7 @@ def test_cycles_that_skip_nothing_do_the_same(question: Cluster, case: Case) -> 
         assert (schedule(question, TODAY), case.text(case.run())) == quick
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_steps_are_named_as_actions_of_the_spec() -> None:
     scopes = (["style=hard"], ["style=soft"], ["leaf_quota=1"])
     actions = {each.name for scope in scopes for each in load_spec("yunikorn", ["edition=current", *scope]).actions}

@@ -16,7 +16,7 @@ from tests.helpers.reference.all_policies import SUPPORTED_FEATURES
 RECORDS = list(map(json.loads, (ROOT / "tests/data/recorded/yunikorn.jsonl").read_text().splitlines()))
 
 
-@pytest.mark.extended(cases=29)
+@pytest.mark.extended(cases=15)
 @pytest.mark.parametrize("record", RECORDS, ids=lambda record: str(record["seed"]))
 def test_the_prediction_is_a_real_outcome(record: Json) -> None:
     assert checksum(record["seed"]) == record["checksum"], "the generator has changed since the recording"

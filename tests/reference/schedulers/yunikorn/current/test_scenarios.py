@@ -85,7 +85,7 @@ def test_expected_values_count() -> None:
     assert (found, total > 1200) == ([], True)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_each_expected_value_counts() -> None:
     assert unnoticed(every=1)[0] == []
 
