@@ -99,7 +99,7 @@ class Channel(NoPythonValue, Handle):
         return self._store.lose_action
 
     def send(self, **fields: Any) -> None:
-        """Send a message. If one action sends several messages, they keep their order.
+        """Send a message, with a value for every field. Messages that one action sends keep their order.
 
         Args:
             fields: A value for every field of the message.
@@ -116,13 +116,18 @@ class Channel(NoPythonValue, Handle):
         self._store.pending(current, self._over).send(current, values)
 
     def receive(self, **fields: Any) -> Message:
-        """Take a message out of the channel, and return it. The action can happen only if there is such a message.
+        """Take a message out of a channel.
 
-        If the channel was declared with `Order.FIFO`, only the oldest message can be received. With `Order.ANY`, any
-        message can be received, and gangproof tries each one.
+        If `line` is a channel, `message = line.receive(job=j)` takes a message about job `j` out of it, and you can
+        read the other fields as in `message.pods`. The action that calls `receive` can happen only when such a message
+        is there.
+
+        By default, a channel delivers messages in the order of sending, so an action can receive only the oldest
+        message. If you declared the channel with `order=Order.ANY`, the action can receive any matching message, and
+        gangproof tries each one.
 
         Args:
-            fields: Values that the message must have. Read its other fields from the result.
+            fields: Values that the message must have.
 
         Example:
             message = line.receive(job=j)
@@ -159,7 +164,7 @@ class Channel(NoPythonValue, Handle):
         return compare("==", self.length(), self._store.capacity)
 
     def count(self, **fields: Any) -> Expr:
-        """Return the number of matching messages in the channel.
+        """Return how many messages in the channel have these field values.
 
         Args:
             fields: Values that a message must have to count.
@@ -172,7 +177,7 @@ class Channel(NoPythonValue, Handle):
         return self._store.count(self._over, given)
 
     def has(self, **fields: Any) -> Expr:
-        """Return whether the channel holds a matching message.
+        """Return whether the channel holds a message with these field values.
 
         Args:
             fields: Values that the message must have.
@@ -183,10 +188,12 @@ class Channel(NoPythonValue, Handle):
         return compare(">", self.count(**fields), 0)
 
     def consistent(self) -> Expr:
-        """Return whether the variables that store the channel describe a valid list of messages.
+        """Tell the prover that a channel is well formed.
 
-        A channel is always valid in the states that the system can reach, but the prover may not know that. If a proof
-        needs this fact, return `line.consistent()` from an `@m.auxiliary` function.
+        gangproof stores a channel of messages in several internal variables, and some combinations of their values
+        describe no real list of messages. Those combinations never occur, but the prover may not know that. If a proof
+        about a channel `line` ends in UNKNOWN, try giving the prover this fact: return `line.consistent()` from a
+        function with the decorator `@m.auxiliary`.
 
         Example:
             @m.auxiliary

@@ -46,17 +46,20 @@ class DataDeclarations:
         self, name: str, of: type[S], over: tuple[type[T], type[U]], *, full: bool = False
     ) -> SetFamily[tuple[T, U], S]: ...
     def set(self, name: str, of: Any, over: Any = None, *, full: bool = False) -> Any:
-        """Declare a variable that holds a set of elements.
+        """Declare a set of jobs or nodes.
 
-        In an action or a property, use it like a Python set: ``j in waiting``, ``len(waiting)``, ``for j in waiting``.
+        To keep track of a group of jobs, such as those that are waiting, declare `waiting = m.set("waiting", Job)`. You
+        can then use it like a Python set, as in `j in waiting`, `len(waiting)` and `for j in waiting`. If you add
+        `over=Node`, each node gets its own set of jobs, and `waiting[n]` is the set of node `n`.
 
         Args:
-            name: The name that answers show.
-            of: The sort of its members, or a pair of sorts for a set of pairs.
-            over: A class such as ``Job``, to have one set for each of its elements, as in ``bound[n]``.
-            full: Whether the set starts with all elements. By default it starts empty.
+            name: The set's name in the output.
+            of: The type of the members, such as `Job`, or two types for a set of pairs.
+            over: A type such as `Node`, to have one set for each node.
+            full: Whether the set starts with all possible members. By default it starts empty.
 
         Example:
+            waiting = m.set("waiting", Job)
             bound = m.set("bound", Job, over=Node)
         """
         return declare_set(self._machine, name, of, over, full)
@@ -74,23 +77,27 @@ class DataDeclarations:
         self, name: str, sort: type[S], over: tuple[type[T], type[U]], *, init: int | None = None
     ) -> ElementArray[tuple[T, U], S]: ...
     def element(self, name: str, sort: Any, over: Any = None, *, init: int | None = None) -> Any:
-        """Declare a variable that holds one element of a sort, or None.
+        """Declare a variable that holds a job, a node or None.
 
-        To set a variable `holder`, write `holder.next = j` or `holder.next = None`. If you declare it with `over`, it
-        has an index, and you write `host[j] = n`.
+        To remember one job, such as the job that holds a lock, declare `holder = m.element("holder", Job)`. The
+        variable starts as None. An action sets it with `holder.next = j`, and clears it with `holder.next = None`.
 
-        You can use the variable as an index, as in `size[holder]`. Doing that while it is None is an error, which
-        gangproof reports as a violation of `NAME_is_well_defined`, where NAME is the action or the property. So test
-        for None first, as in `require(holder is not None, size[holder] < 3)`.
+        To remember a node for each job, such as the node on which the job runs, declare
+        `host = m.element("host", Node, over=Job)`. An action then places job `j` on node `n` with `host[j] = n`.
+
+        If the variable `holder` holds a job, you can look up that job's size as `size[holder]`. That lookup is an error
+        while `holder` is None, and gangproof reports the steps that lead to the error. So test for None first, as in
+        `require(holder is not None, size[holder] < 3)`.
 
         Args:
-            name: The name that answers show.
-            sort: The sort of its values.
-            over: A class such as ``Job``, to have one value for each of its elements.
-            init: The position of the initial element, where 0 is the first and -1 the last. By default it starts as
-                None.
+            name: The variable's name in the output.
+            sort: The type of what the variable holds, such as `Node`.
+            over: A type such as `Job`, to have one value for each job.
+            init: The position of the job or node that it holds at first: 0 for the first, -1 for the last. By default,
+                it holds None.
 
         Example:
+            holder = m.element("holder", Job)
             host = m.element("host", Node, over=Job)
         """
         return declare_element(self._machine, name, sort, over, init=init)
@@ -98,16 +105,17 @@ class DataDeclarations:
     def mapping[T, S: Sort](
         self, name: str, index: type[T], sort: type[S], values: Sequence[int | str]
     ) -> FixedMapping[T, S]:
-        """Assign to each element of one sort a fixed element of another, such as the queue of each job.
+        """Give each job a fixed node or queue.
 
-        For example, if `home` gives each job its node, then `home[j] == n` tests whether job `j` belongs to node `n`.
-        You can also use `home[j]` as an index, as in `load[home[j]] += 1`.
+        Use `m.mapping` for a relation that never changes, such as the node to which each job is pinned. For example,
+        `home = m.mapping("home", Job, Node, [0, 1])` pins the first job to the first node, and the second job to the
+        second. `home[j]` is then the node of job `j`, so you can write `home[j] == n` or `load[home[j]] += 1`.
 
         Args:
-            name: The name that answers show.
-            index: The sort whose elements get a value.
-            sort: The sort of the values.
-            values: For each element of ``index``, the name of its value, or its position counted from 0.
+            name: The mapping's name in the output.
+            index: The type of the keys, such as `Job`.
+            sort: The type of the values, such as `Node`.
+            values: The node of each job, as a name such as `"node1"` or a position counted from 0.
 
         Example:
             home = m.mapping("home", Job, Node, [0, 1])
@@ -115,16 +123,20 @@ class DataDeclarations:
         return FixedMapping(self._machine, name, index, sort, values)
 
     def named_element[S: Sort](self, name: str, sort: type[S], which: int | str | None = None) -> NamedElement[S]:
-        """Give a name to one fixed element of a sort, such as the root of a tree of queues.
+        """Refer to one particular job or node.
 
-        For example, if `head` names one of the nodes, you can compare a node with it, as in `n == head`, or use it as
-        an index, as in `pods[j, head]`. `check --symmetry`, which treats equal nodes as interchangeable, keeps the
-        named node apart from the others.
+        Some designs treat one node specially, such as the head node of a Ray cluster. To refer to that node, give it a
+        name: `head = m.named_element("head", Node, 0)` names the first node. You can then use `head` like any other
+        node, as in `n == head` or `pods[j, head]`.
+
+        It is safe to name a node even if you check with `--symmetry`, the option that saves time by treating identical
+        nodes as interchangeable. gangproof then treats only the other nodes as interchangeable.
 
         Args:
-            name: The name that answers show.
-            sort: The sort.
-            which: The element's own name, or its position counted from 0. The default is ``name``.
+            name: The name to show in the output.
+            sort: A type such as `Node`.
+            which: Which node is meant: a position counted from 0, or a name such as `"node1"`. By default, the node
+                that is called `name`.
 
         Example:
             head = m.named_element("head", Node, 0)
@@ -136,33 +148,39 @@ class DataDeclarations:
     @overload
     def queue[S: Sort, T](self, name: str, of: type[S], over: type[T]) -> QueueFamily[T, S]: ...
     def queue(self, name: str, of: Any, over: Any = None) -> Any:
-        """Declare a variable that holds distinct elements in the order of their arrival. It starts empty.
+        """Declare a first-in, first-out queue.
 
-        In an action or a property, read it like a Python list: ``j in pending``, ``len(pending)``,
-        ``for j in pending``.
+        To keep jobs in the order of their arrival, declare `pending = m.queue("pending", Job)`. The queue starts empty,
+        and holds each job at most once. You can read it like a Python list, as in `j in pending`, `len(pending)` and
+        `for j in pending`. If one action changes the queue several times, the changes apply in the order of your code.
 
         Args:
-            name: The name that answers show.
-            of: The sort of its members.
-            over: A class such as ``Job``, to have one queue for each of its elements.
+            name: The queue's name in the output.
+            of: The type of the members, such as `Job`.
+            over: A type such as `Node`, to have one queue for each node.
 
         Example:
+            pending = m.queue("pending", Job)
             backlog = m.queue("backlog", Job, over=Node)
         """
         return declare_queue(self._machine, name, of, over)
 
     def record(self, name: str, index: Any, fields: RecordType, init: Mapping[str, Any]) -> Record:
-        """Declare a group of variables that a run shows as one value. Index a field as in ``driver.retries[j]``.
+        """Group related variables into a record.
+
+        If several variables describe one thing, such as whether a job's pod is bound and to which node, group them into
+        a record. gangproof's output then shows them together, as one value. Each field works like a variable of its
+        own, so if the record `pod` has a field `node`, you read the node of job `j` as `pod.node[j]`.
 
         Args:
-            name: The name that answers show.
-            index: A sort or a tuple of sorts, to have one record for each element. Give None for a single record.
-            fields: The fields, from ``record(...)``.
-            init: The initial value of each field, by its name. Leave out the fields that hold an element, which start
-                as None.
+            name: The record's name in the output.
+            index: What has a record: a type such as `Job`, or a tuple of types. Give None for a single record.
+            fields: The fields, from `record(...)`.
+            init: The initial value of each field, by name. Leave out fields that hold a job or a node, which start as
+                None.
 
         Example:
-            driver = m.record("driver", Job, record(retries=range(3), node=Node), init={"retries": 0})
+            pod = m.record("pod", Job, record(is_bound=bool, node=Node), init={"is_bound": False})
         """
         return Record(self._machine, name, index, record_type(name, fields), init)
 
@@ -217,21 +235,36 @@ class DataDeclarations:
         duplicates: bool = False,
         lossy: bool = False,
     ) -> Any:
-        """Declare a channel, which holds messages from the step that sends them until the step that receives them.
+        """Declare a channel for messages between components.
+
+        Many faults arise because a message, such as a scheduler's request to a node, arrives late. To model that delay,
+        let one action send the message into a channel, and another action receive it. gangproof then tries every order
+        in which other events can come between the two.
+
+        By default, a channel delivers each message once, in the order of sending. To test a design against a worse
+        network, pass `order=Order.ANY` to let messages overtake each other, `lossy=True` to let them get lost, or
+        `duplicates=True` to let them arrive more than once.
+
+        If a channel has `duplicates=True`, receiving a message may leave a copy behind. gangproof's output marks a
+        received message with `Delivery.KEPT` if a copy stayed in the channel and can arrive again, and with
+        `Delivery.TAKEN` if not.
+
+        A channel holds at most `capacity` messages. By default, gangproof reports a send into a full channel as a value
+        out of range, so that you notice a capacity that is too small. If the real sender waits until there is room,
+        declare the channel with `blocking=True`.
 
         Args:
-            name: The name that answers show.
-            message: The fields of a message, from ``record(...)``.
-            capacity: The greatest number of messages that the channel holds.
-            order: ``Order.FIFO`` if messages arrive in the order of sending, and ``Order.ANY`` if they can overtake
-                each other.
-            over: A class such as ``Job``, to have one channel for each of its elements.
-            blocking: Whether an action that sends waits while the channel is full. By default, sending into a full
-                channel violates ``values_in_range``.
-            duplicates: Whether a received message may stay in the channel, and be received again.
-            lossy: Whether messages can get lost. This adds the action ``lose_NAME``.
+            name: The channel's name in the output.
+            message: The fields of a message, from `record(...)`.
+            capacity: The most messages that the channel can hold.
+            order: `Order.FIFO` or `Order.ANY`.
+            over: A type such as `Node`, to have one channel for each node.
+            blocking: Whether a sender waits while the channel is full.
+            duplicates: Whether a message can be received more than once.
+            lossy: Whether messages can get lost. This adds the action `lose_NAME`.
 
         Example:
+            line = m.channel("line", record(job=Job, pods=range(3)), capacity=2)
             inbox = m.channel("inbox", record(job=Job), capacity=2, order=Order.ANY, over=Node, lossy=True)
         """
         found = declare_channel(
@@ -257,31 +290,45 @@ class DataDeclarations:
         self, name: str, index: tuple[type[T], type[U]], *, most: int, urgent: bool = True
     ) -> Timer[T | U]: ...
     def timer(self, name: str, index: Any = None, *, most: int, urgent: bool = True) -> Timer[Any]:
-        """Declare a timer, which is off, counts down, or has expired. Each timer needs a clock from ``m.clock``.
+        """Declare a timer for a timeout.
+
+        To model a timeout, such as the time that a gang may wait for its pods, declare a timer. One action starts the
+        timer, a clock that you declare with `m.clock` counts it down, and another action handles the timeout when the
+        timer has expired.
+
+        By default, a timeout is handled on time: once a timer has expired, its clock stands still until an action stops
+        or restarts that timer. If the real system may react late, for example because it only polls now and then,
+        declare the timer with `urgent=False`.
 
         Args:
-            name: The name that answers show.
-            index: A class such as ``Job``, to have one timer for each of its elements.
-            most: The greatest number of time units with which the timer can start.
-            urgent: Whether an expired timer stops its clock until an action turns it off or restarts it, so that the
-                timeout is handled on time. With ``urgent=False``, the timeout may be handled any time later.
+            name: The timer's name in the output.
+            index: A type such as `Job`, to have one timer for each job.
+            most: The longest time for which the timer can be set, in ticks of its clock.
+            urgent: Whether an expired timer must be handled before its clock ticks again.
 
         Example:
-            lease = m.timer("lease", Job, most=3)
-            m.clock(lease)
+            timeout = m.timer("timeout", Job, most=3)
+            m.clock(timeout)
         """
         return Timer(self._machine, name, index, most, urgent)
 
     def clock(
         self, *timers: Timer[Any], name: str = "tick", unless: Operand | Callable[[], Operand] | None = None
     ) -> Callable[[], None]:
-        """Declare and return an action that lets one unit of time pass. It can happen while any of its timers runs.
+        """Let time pass for timers.
+
+        A spec has no real time, so each timer needs a clock that counts it down. For a timer `lease`, `m.clock(lease)`
+        declares and returns an action named `tick`, which takes one unit of time off that timer. The clock ticks only
+        while one of its timers is running.
+
+        By default, any amount of time may pass before an action happens, so a timeout can expire even though a job
+        could have started. If the real scheduler is much faster than the timeout, pass
+        `unless=lambda: m.enabled(start)`. The clock then stands still whenever the action `start` can happen.
 
         Args:
-            timers: The timers that count down.
-            name: The name of the action.
-            unless: A function that returns a condition, or the condition itself. No time passes while it is true. Use
-                it to say that a step is quick.
+            timers: The timers that this clock counts down.
+            name: The name of the clock's action.
+            unless: A condition, or a function that returns one. No time passes while it is true.
 
         Example:
             lease = m.timer("lease", Job, most=3)

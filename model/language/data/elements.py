@@ -63,7 +63,7 @@ class ElementValue[S: Sort](ComputedElement[S], ReadOnly):
         self._stage = STAGE.get()
 
     def is_(self, element: S) -> Expr:
-        """Return whether the variable holds this element, as ``==`` does.
+        """Return whether the variable holds this job or node, as `==` does.
 
         Args:
             element: The element.

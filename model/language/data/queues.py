@@ -58,7 +58,7 @@ class ElementQueue[S: Sort](Derived):
     _stage: Stage | None
 
     def append(self, element: S | ComputedElement[S]) -> None:
-        """Put an element at the back of the queue. If it is already queued, it moves to the back.
+        """Put a job at the back of the queue. If it is already queued, it moves to the back.
 
         Args:
             element: The element.
@@ -69,7 +69,7 @@ class ElementQueue[S: Sort](Derived):
         self._change(element, is_append=True)
 
     def remove(self, element: S | ComputedElement[S]) -> None:
-        """Take an element out of the queue, if it is there. The elements behind it move up.
+        """Take a job out of the queue, if it is there. The jobs behind it move up.
 
         Args:
             element: The element.
@@ -80,7 +80,7 @@ class ElementQueue[S: Sort](Derived):
         self._change(element, is_append=False)
 
     def contains(self, element: S | ComputedElement[S]) -> Expr:
-        """Return whether an element is in the queue, as ``in`` does.
+        """Return whether a job is in the queue, as `in` does.
 
         Args:
             element: The element.
@@ -92,7 +92,7 @@ class ElementQueue[S: Sort](Derived):
         return selection.read(before(self._variable, (*over, one, one)))
 
     def position(self, element: S | ComputedElement[S]) -> Expr:
-        """Return how many elements are ahead of this one. For an element that is not queued, that is all of them.
+        """Return how many jobs are ahead of this one. If it is not queued, all queued jobs are.
 
         Args:
             element: The element.
@@ -106,7 +106,7 @@ class ElementQueue[S: Sort](Derived):
         return selection.read(Quantified("count", (other,), is_ahead))
 
     def head(self) -> ComputedElement[S]:
-        """Return the element at the front of the queue, or None if the queue is empty.
+        """Return the job at the front of the queue, or None if the queue is empty.
 
         Example:
             require(pending.head() == j)
@@ -114,7 +114,7 @@ class ElementQueue[S: Sort](Derived):
         return _Head(f"{self.name}.head()", self._variable, *self._read("head"))
 
     def length(self) -> Expr:
-        """Return the number of elements in the queue, as ``len`` does.
+        """Return the number of jobs in the queue, as `len` does.
 
         Example:
             require(pending.length() < 2)
@@ -123,7 +123,7 @@ class ElementQueue[S: Sort](Derived):
         return selection.read(_length(self._variable, over))
 
     def is_empty(self) -> Expr:
-        """Return whether the queue has no elements.
+        """Return whether the queue is empty.
 
         Example:
             require(pending.is_empty())

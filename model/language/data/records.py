@@ -84,10 +84,13 @@ def _is_outside(value: object, expr: Expr, domain: range) -> bool:
 
 
 def record(**fields: Any) -> RecordType:
-    """Describe the fields of a record or a message.
+    """List the fields of a record or a message.
+
+    Before you declare a record or a channel of messages, list its fields and their possible values with `record`. For
+    example, `record(job=Job, pods=range(4))` describes a request that names a job and asks for 0 to 3 pods.
 
     Args:
-        fields: For each field, the values that it can hold: ``bool``, an enum class, a ``range`` or a sort.
+        fields: The possible values of each field: `bool`, an enum class, a `range` or a type such as `Job`.
 
     Example:
         request = record(job=Job, pods=range(4), is_urgent=bool)
@@ -152,7 +155,7 @@ class Record(Derived):
         """Write several fields of a record at once.
 
         Args:
-            index: The elements that select the record. A single record takes none.
+            index: The job or node whose record changes. A single record takes none.
             values: The new value of each field to write.
 
         Example:

@@ -69,7 +69,7 @@ class SetValue[T](NoPythonValue):
         return self._name
 
     def contains(self, element: T | ComputedElement[T]) -> Expr:
-        """Return whether an element is in the set, as ``in`` does.
+        """Return whether something is in the set, as `in` does.
 
         Args:
             element: The element.
@@ -81,7 +81,7 @@ class SetValue[T](NoPythonValue):
         return selection.read(self._holds(elements_of(f"{self._name}.contains()", self._sorts, selection.indices)))
 
     def size(self) -> Expr:
-        """Return the number of elements in the set, as ``len`` does.
+        """Return the number of members, as `len` does.
 
         Example:
             require(waiting.size() < 2)
@@ -90,7 +90,7 @@ class SetValue[T](NoPythonValue):
         return quantified("count", symbols, self._holds(symbols))
 
     def is_empty(self) -> Expr:
-        """Return whether the set has no elements.
+        """Return whether the set has no members.
 
         Example:
             require(waiting.is_empty())
@@ -201,7 +201,7 @@ class BoundedSet[T](SetValue[T], Handle):
             self._variable._write((*self._over, *symbols), value)
 
     def add(self, element: T | ComputedElement[T]) -> None:
-        """Add an element to the set.
+        """Add a member to the set.
 
         Args:
             element: The element.
@@ -212,7 +212,7 @@ class BoundedSet[T](SetValue[T], Handle):
         self._write(element, "add", True)
 
     def discard(self, element: T | ComputedElement[T]) -> None:
-        """Remove an element from the set, if it is there.
+        """Remove a member from the set, if it is there.
 
         Args:
             element: The element.
@@ -223,7 +223,7 @@ class BoundedSet[T](SetValue[T], Handle):
         self._write(element, "discard", False)
 
     def assign(self, value: SetValue[T]) -> None:
-        """Replace the contents of the set.
+        """Replace the members with those of another set of the same type.
 
         Args:
             value: Another set of the same sort.
@@ -235,7 +235,7 @@ class BoundedSet[T](SetValue[T], Handle):
         self._assign("assign", symbols, self._other(value, "assign()")._holds(symbols))
 
     def clear(self) -> None:
-        """Remove all elements from the set.
+        """Remove all members.
 
         Example:
             waiting.clear()

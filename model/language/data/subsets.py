@@ -20,15 +20,19 @@ if TYPE_CHECKING:
 
 
 def choose_subset[S: Sort](sort: type[S], name: str = "subset") -> SetValue[S]:
-    """Return any subset of a sort, which may be empty. gangproof tries every subset.
+    """Try every subset of the jobs or nodes.
 
-    When gangproof prints a step, it shows the subset as true or false for each element, such as each job. Choosing a
-    subset of the jobs has two costs: `check --symmetry` no longer treats the jobs as interchangeable, and a proof
-    covers only one number of jobs.
+    Use `choose_subset` if an event may affect any group of jobs, such as the victims of a preemption.
+    `choose_subset(Job)` returns a set of jobs, and gangproof tries every possible set, including the empty one. The
+    output shows the chosen set as true or false for each job.
+
+    Choosing a subset of the jobs has two drawbacks. A proof then covers only a fixed number of jobs, such as 3, and not
+    every number. And the option `--symmetry`, which speeds up a check by treating identical jobs as interchangeable, no
+    longer does so for the jobs.
 
     Args:
-        sort: The sort.
-        name: The name under which a run shows the subset.
+        sort: A type such as `Job`.
+        name: The name under which the output shows the subset.
 
     Example:
         victims = choose_subset(Job, "victims")

@@ -128,12 +128,15 @@ class Timer[I](Derived):
     # ---- in an action
 
     def start(self, *elements: I, units: Operand | None = None) -> None:
-        """Start or restart the timer.
+        """Start or restart a timer.
+
+        If each job has a timer named `timeout`, then `timeout.start(j, units=2)` sets the timer of job `j` to expire
+        after two ticks of the clock. Without `units`, the timer runs for the longest time that you declared for it with
+        `most=`. With `units=0`, it expires at once.
 
         Args:
-            elements: The elements that select the timer, if it has an index.
-            units: The time until it expires, by default the timer's ``most``. With 0 it expires at once. A value
-                outside 0 to ``most`` is a violation.
+            elements: The job or node whose timer starts. A single timer takes none.
+            units: The time until the timer expires. A value outside 0 to `most` is a violation.
 
         Example:
             timeout.start(j, units=2)
@@ -161,14 +164,13 @@ class Timer[I](Derived):
         self.variable._write(self._indices(elements, "stop"), OFF)
 
     def expire(self, *elements: I) -> None:
-        """Handle a timeout. The action can happen only if the timer has expired, and it turns the timer off.
+        """Let the action happen only if the timer has expired, and turn the timer off.
 
         Args:
             elements: The elements that select the timer, if it has an index.
 
         Example:
             timeout.expire(j)
-            phase[j] = Phase.DONE
         """
         current = at_top(f"{self.name}.expire()")
         current.guards.append(Guard(self.expired(*elements), where()))

@@ -48,33 +48,41 @@ def in_order[S: Sort, T: Sort](outer: type[S], inner: type[T], /) -> Iterable[tu
 @overload
 def in_order(*domains: type[Sort] | range) -> Iterable[Any]: ...
 def in_order(*domains: Any, key: Any = None, where: Any = None) -> Iterable[Any]:
-    """Loop over elements so that each pass sees the writes of the earlier passes. This is the core's ``for``.
+    """Write a sequential loop in the core language.
 
-    `in_order` decides which elements to visit, and in which order, when the loop starts. `reversed(in_order(...))`
-    visits them from last to first. You can nest such loops, up to 1,000 iterations in all, and put them inside `when`.
+    A scheduler that places jobs one after another must see how much quota the earlier jobs took. In the core language,
+    which is gangproof's lower-level notation for specs, write such a loop as `for j in in_order(Job):`. The assignments
+    of each iteration then take effect together at its end, so the next iteration sees them. The whole loop is still a
+    single step.
 
-    Some schedulers sort the jobs again after each decision, as dominant resource fairness (DRF) does. To model that,
-    loop over `range(n)` instead of over the jobs. In each iteration, pick the next job with `j = let(argmin(...))`, and
-    put the assignments under `when(~j.is_none())`, so that they are skipped if no job is left.
+    An `in_order` loop decides at its start which jobs it visits, and in which order, so changes that the loop makes do
+    not affect that order. To visit the largest job first, pass `key=lambda k: -size[k]`. To go from last to first,
+    write `reversed(in_order(Job))`.
 
-    An action with an `in_order` loop is still one step, so a variable may leave its range during the loop if it ends
-    within it. All assignments of one iteration take effect together. Calls of `require` and `choose` must come before
-    or after the loop. A proof covers such a loop only for fixed numbers of elements.
+    Some schedulers rank the jobs again after each decision, as dominant resource fairness (DRF) does. To model that,
+    loop over a number of rounds instead of over the jobs, and pick the best remaining job at the start of each round.
+    The second loop in the example below shows how.
 
-    Using None as an index inside an `in_order` loop is an error. For an action named ACTION, the step then sets the
-    variable `ACTION_used_none`, and gangproof reports a violation of `ACTION_is_well_defined`.
+    An `in_order` loop has three limits. It cannot contain `require` or `choose`, so call those before or after the
+    loop. You can nest loops, also inside a `with when(...)` block, but they may have at most 1,000 iterations in all.
+    And a proof about such a loop covers only a fixed number of jobs, such as 3, and not every number.
 
     Args:
-        domains: An ordered sort, a range or a queue. With several sorts or ranges, the loop takes all combinations.
-        key: A function from an element to the key by which the loop sorts, as for ``is_argmin``. Ties keep the order of
-            the sort or the queue.
-        where: A function that says which elements the loop takes.
+        domains: What to loop over: a type declared with `ordered=True`, a range or a queue. Several types or ranges
+            give all combinations.
+        key: A function from a job to the value to sort by. Jobs that tie keep their order.
+        where: A function that says which jobs to visit.
 
     Example:
         for k in in_order(Job, key=lambda k: -size[k]):
             with when((phase[k] == Phase.WAITING) & (size[k] <= free)):
                 free.next -= size[k]
                 phase[k] = Phase.RUNNING
+
+        for _ in in_order(range(jobs)):
+            best = let(argmin(Job, lambda k: size[k], where=lambda k: phase[k] == Phase.WAITING))
+            with when(~best.is_none()):  # None, as an index, would be an error
+                phase[best] = Phase.DONE
     """
     frame = sys._getframe(1)
     sequential("in_order()")
@@ -133,11 +141,15 @@ def _loop(frame: FrameType, domains: tuple[Any, ...], key: Any, is_taken: Any, *
 
 
 def then() -> None:
-    """Let the following statements see the writes so far, and write the same variables again. It is still one step.
+    """Make earlier assignments take effect.
 
-    If a `require` after `then()` or after a loop is false, the whole action does not happen, and its earlier
-    assignments have no effect either. If that `require` reads a value to which the action made two conflicting
-    assignments, gangproof ignores the `require`, and reports the conflict as a violation of `one_write_per_cell`.
+    In the core language, which is gangproof's lower-level notation for specs, an action's assignments normally take
+    effect together at its end. Call `then()` to make the assignments so far take effect at once. For example, an action
+    can release some quota, call `then()`, and give that quota to a waiting job. The action is still a single step.
+
+    An action happens either completely or not at all, even if it calls `then()`. For example, suppose that it evicts a
+    job, calls `then()`, and then requires that a waiting job fits. If that job does not fit, the eviction does not
+    happen either.
 
     Example:
         free.next += 1

@@ -72,12 +72,14 @@ def let[I](value: Variable[I]) -> Cells[I, Expr]: ...
 @overload
 def let[I, S: Sort](value: ElementArray[I, S]) -> Cells[I, ComputedElement[S]]: ...
 def let(value: Any) -> Any:
-    """Return the value at this point of the action, which later writes do not change.
+    """Keep a value from before an assignment.
 
-    gangproof computes the value once, and listings, explanations and exports refer to it by the name that you give it.
+    In the core language, which is gangproof's lower-level notation for specs, `before = free` only gives the variable
+    `free` a second name. To keep the value that `free` has now, write `before = let(free)`. Later assignments to `free`
+    do not change `before`, and gangproof's output and exports show the value under that name.
 
     Args:
-        value: An expression, a share, an element, a set or a whole variable.
+        value: What to keep: an expression, a share, a job or node, a set or a whole variable.
 
     Example:
         before = let(free)
@@ -122,14 +124,18 @@ def local[S: Sort](init: Operand, *, over: type[S]) -> Variable[S]: ...
 @overload
 def local(init: Operand, *, over: tuple[type[Sort], ...]) -> Variable[Any]: ...
 def local(init: Operand, *, over: Any = None) -> Any:
-    """Return a variable that lasts for one step and is not part of the state, such as a running total.
+    """Declare a temporary variable in the core language.
 
-    Calling `local` also makes the action's earlier assignments take effect, as `then()` does, so the statements after
-    the call see the new values.
+    Use `local` for a value that an action needs only while it runs, such as a running total of the jobs' sizes.
+    `needed = local(0)` creates such a variable, and `needed.next += size[j]` adds to it. The variable is forgotten when
+    the action ends.
+
+    Calling `local` has a side effect: the action's earlier assignments take effect at that point, and not at the end of
+    the action. For example, after `free.next = 0` and a call of `local`, the next statement reads `free` as 0.
 
     Args:
-        init: The initial value, which is an integer, a boolean or an enum member.
-        over: A class such as ``Job``, to have one value for each of its elements.
+        init: The initial value: an integer, a boolean or an enum member.
+        over: A type such as `Job`, to have one temporary value for each job.
 
     Example:
         needed = local(0)

@@ -231,7 +231,7 @@ def read_here(expr: Expr) -> Expr:
 
 
 def ite(condition: Operand, then: Operand, otherwise: Operand) -> Expr:
-    """Return one of two values. This is the core's ``then if condition else otherwise``.
+    """Return `then if condition else otherwise`. Both values must have the same type.
 
     Args:
         condition: The condition.
@@ -253,24 +253,26 @@ def ite(condition: Operand, then: Operand, otherwise: Operand) -> Expr:
 
 
 def implies(premise: Operand, conclusion: Operand) -> Expr:
-    """Return whether ``conclusion`` is true wherever ``premise`` is true.
+    """Say "if this, then that".
 
-    `implies(premise, conclusion)` has the same value as `not premise or conclusion`, but in a property it also warns
-    you of an empty test. If the premise is never true, the property has tested nothing, so `check` answers VACUOUS
-    instead of HOLDS.
+    `implies(a, b)` means "if `a`, then `b`", as in "if a job runs, then it has all of its pods". It has the same value
+    as `not a or b`, but is safer in a property. If no job ever runs, such a property has tested nothing, and with
+    `implies`, `gangproof check` tells you so by answering VACUOUS.
 
     Args:
-        premise: The condition under which the claim applies.
-        conclusion: What must be true then.
+        premise: The "if" part.
+        conclusion: The "then" part.
 
     Example:
-        require(implies(phase[j] is Phase.WAITING, fits(j)))
+        @m.always
+        def running_jobs_fit_the_quota():
+            return all(implies(phase[j] is Phase.RUNNING, size[j] <= quota) for j in Job)
     """
     return logic("=>", premise, conclusion)
 
 
 def among(value: Expr, *options: Operand) -> Expr:
-    """Return whether a value equals one of several options. This is the core's ``in``.
+    """Return whether a value equals one of the options, as `in` does.
 
     Args:
         value: The value to test.

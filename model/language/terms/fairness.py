@@ -72,15 +72,22 @@ class Fairness:
 
 
 def weak(action: Callable[..., Any] | Action | Each, *others: Callable[..., Any] | Action | Each) -> Fairness:
-    """Assume that an action happens in the end if it stays possible without a break.
+    """Assume that an action happens if it stays possible.
 
-    Use weak fairness for an event that nothing can prevent, such as the end of a running job.
+    Use `weak` for an event that nothing can prevent, such as the end of a running job. `weak(finish)` assumes that if
+    the action `finish` stays possible without interruption, it happens in the end. It promises nothing about an action
+    that is possible only now and then.
+
+    If you know only that one of several events will happen, pass them together. For example, `weak(finish, fail)`
+    assumes that as long as some job can finish or fail, one of the two happens in the end. It does not say which.
+
+    To assume that every single job either finishes or fails in the end, write `weak(each(finish), each(fail))`. To know
+    which job is the same in both actions, gangproof matches their parameters by name, or by position if the names
+    differ.
 
     Args:
-        action: An action's function, or ``each(action)``.
-        others: More actions, which form a group with the first. If some action of the group is possible at every
-            moment, one of them happens in the end. With ``each``, gangproof pairs their parameters by name or, if the
-            names differ, by position.
+        action: An action's function, or `each(action)`.
+        others: More actions, of which any one may happen instead.
 
     Example:
         @m.eventually(fairness=[weak(start, finish)])
@@ -91,14 +98,15 @@ def weak(action: Callable[..., Any] | Action | Each, *others: Callable[..., Any]
 
 
 def strong(action: Callable[..., Any] | Action | Each, *others: Callable[..., Any] | Action | Each) -> Fairness:
-    """Assume that an action happens again and again if it becomes possible again and again.
+    """Assume that an action happens if it keeps becoming possible.
 
-    Use `strong` for an event that is possible only from time to time, because other events keep blocking it. An example
-    is a job that takes a free slot, which other jobs may take first.
+    Use `strong` for an event that other events block from time to time. For example, a waiting job can start whenever a
+    slot is free, but other jobs may take the slot first. `strong(start)` assumes that if the action `start` becomes
+    possible again and again, it also happens again and again.
 
     Args:
-        action: An action's function, or ``each(action)``.
-        others: More actions, which form a group with the first, as for ``weak``.
+        action: An action's function, or `each(action)`.
+        others: More actions, of which any one may happen instead.
 
     Example:
         @m.eventually(fairness=[strong(each(start)), weak(finish)])
@@ -109,15 +117,18 @@ def strong(action: Callable[..., Any] | Action | Each, *others: Callable[..., An
 
 
 def each(action: Callable[..., Any] | Action, *parameters: str) -> Each:
-    """Apply fairness to each element separately.
+    """Make an assumption for every job separately.
 
-    `weak(finish)` assumes only that some job finishes, whereas `weak(each(finish))` assumes that every job does.
-    Neither assumes anything about the outcome of a `choose`. So if an action chooses between success and failure, it
-    may still fail every time.
+    The assumption `weak(finish)` says only that some job finishes in the end, so one job could run for ever while the
+    others come and go. To assume that every running job finishes, write `weak(each(finish))`.
+
+    Assuming that an action happens says nothing about its outcome. For example, if the action `launch` uses `choose` to
+    pick success or failure, then `weak(each(launch))` assumes that every job is launched, but each launch may still
+    fail.
 
     Args:
         action: An action's function.
-        parameters: The names of the action's parameters that are treated separately. By default all are.
+        parameters: The names of the action's parameters to treat separately, such as `"j"`. By default, all.
 
     Example:
         @m.leads_to(fairness=[weak(each(finish, "j"))])

@@ -31,13 +31,17 @@ WRAPPERS: Final[dict[tuple[Path, str], Callable[[Any], Any]]] = {}
 
 
 def checked_parameters[**P, R](spec: Callable[P, R]) -> Callable[P, R]:
-    """Make a direct call of a spec function check its arguments, as gangproof's commands do.
+    """Check the arguments when your own code calls a spec.
 
-    The decorated function accepts the strings of the command line, such as ``"2,3"`` for a tuple, and raises ValueError
-    for a value of another type. You need this decorator only if your own code calls the spec function.
+    gangproof's commands check the values that you give for a spec's parameters, but a direct call from your own Python
+    code does not. To get the same check there, decorate the spec's function with `@checked_parameters`. A value of the
+    wrong type, such as `jobs="many"` for `jobs: int`, then raises ValueError.
+
+    A function with this decorator also accepts values as you would type them on the command line, and converts them to
+    the annotated types. For example, `size="2,3"` becomes the tuple `(2, 3)`.
 
     Args:
-        spec: The spec function.
+        spec: The function that builds the spec.
 
     Example:
         @checked_parameters

@@ -47,10 +47,11 @@ class OneOf:
 
 
 def one_of(*values: Value) -> OneOf:
-    """Let a variable start with any of several values. gangproof checks the runs from each of them.
+    """Let a variable start with any of several values.
 
-    If the variable has a value for each job, gangproof tries every combination of initial values for the jobs. To rule
-    out some combinations, add an `@m.initially` condition.
+    To check a design from several starting points, give a variable the initial value `one_of(...)`. For example, if
+    each of two nodes starts with `healthy` set to `one_of(True, False)`, gangproof checks all four combinations of
+    healthy and unhealthy nodes.
 
     Args:
         values: The possible initial values.

@@ -17,15 +17,19 @@ class _Proposal(NamedTuple):
 
 
 def combine(base: Machine, *variations: Callable[[Machine], Machine]) -> Variation:
-    """Return a machine that has the changes of several variations together.
+    """Apply several changes to one spec.
 
-    Two changes can conflict. They do if both replace the same condition, assignment, helper function, action or
-    property, or if one replaces something that the other edits. `combine` then raises a SpecError that names both
-    changes.
+    Two changes to a design that are each safe may fail together. To check the combination, write each change as a
+    function that takes a spec and returns a changed copy. `combine(m, first, second)` then returns a copy of the spec
+    `m` with both changes.
+
+    gangproof does not guess how to merge two changes that contradict each other. If both replace the same condition,
+    assignment, function, action or property, `combine` raises a SpecError that names both changes. It does the same if
+    one change replaces an action or another part that the other change edits.
 
     Args:
-        base: The machine to change.
-        variations: Functions, each of which takes a machine and returns a variation of it.
+        base: The spec to change, as a `Machine`.
+        variations: Functions that each take a `Machine` and return a changed copy.
 
     Example:
         def leaks(base):

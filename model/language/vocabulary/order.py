@@ -8,11 +8,15 @@ from model.language.terms.tracing import OPEN
 
 
 def successor[S: Sort](element: S | ComputedElement[S], *, wrap: bool = False) -> ComputedElement[S]:
-    """Return the next element of an ordered sort. You can compare the result, assign it, or use it as an index.
+    """Get the next job or node.
+
+    If you declared the jobs with `ordered=True`, `successor(j)` is the job that comes after job `j`. You can use the
+    result like any other job, as in `phase[successor(j)]`. The last job has no successor, so the result is None. For a
+    round robin, pass `wrap=True`, and the last job is followed by the first.
 
     Args:
-        element: An element of an ordered sort.
-        wrap: Whether the first element comes after the last. Otherwise the result for the last element is None.
+        element: A job or a node, of a type declared with `ordered=True`.
+        wrap: Whether the successor of the last is the first, instead of None.
 
     Example:
         require(phase[successor(j, wrap=True)] is Phase.WAITING)
@@ -21,11 +25,14 @@ def successor[S: Sort](element: S | ComputedElement[S], *, wrap: bool = False) -
 
 
 def predecessor[S: Sort](element: S | ComputedElement[S], *, wrap: bool = False) -> ComputedElement[S]:
-    """Return the previous element of an ordered sort. You can compare the result, assign it, or use it as an index.
+    """Get the previous job or node.
+
+    If you declared the jobs with `ordered=True`, `predecessor(j)` is the job that comes before job `j`, or None for the
+    first job. Use it, for example, to let a job start only when the job before it is no longer waiting.
 
     Args:
-        element: An element of an ordered sort.
-        wrap: Whether the last element comes before the first. Otherwise the result for the first element is None.
+        element: A job or a node, of a type declared with `ordered=True`.
+        wrap: Whether the predecessor of the first is the last, instead of None.
 
     Example:
         before = predecessor(j)

@@ -102,7 +102,7 @@ def _fold(kind: str, cases: tuple[Expr, ...]) -> Expr:
 
 @_of_one_generator
 def sum_(values: Iterable[Operand]) -> Expr:
-    """Return the sum of a value over all elements. This is the core's ``sum`` of integers.
+    """Return the sum of integers, as `sum` does.
 
     Args:
         values: A generator of integers.
@@ -115,7 +115,7 @@ def sum_(values: Iterable[Operand]) -> Expr:
 
 @_of_one_generator
 def count_(conditions: Iterable[Operand]) -> Expr:
-    """Return the number of elements for which a condition is true. This is the core's ``sum`` of conditions.
+    """Return how many of the conditions are true.
 
     Args:
         conditions: A generator of conditions.
@@ -128,7 +128,7 @@ def count_(conditions: Iterable[Operand]) -> Expr:
 
 @_of_one_generator
 def all_(conditions: Iterable[Operand]) -> Expr:
-    """Return whether a condition is true for every element. This is the core's ``all``.
+    """Return whether all conditions are true, as `all` does.
 
     Args:
         conditions: A generator of conditions.
@@ -141,7 +141,7 @@ def all_(conditions: Iterable[Operand]) -> Expr:
 
 @_of_one_generator
 def any_(conditions: Iterable[Operand]) -> Expr:
-    """Return whether a condition is true for some element. This is the core's ``any``.
+    """Return whether at least one condition is true, as `any` does.
 
     Args:
         conditions: A generator of conditions.
@@ -153,7 +153,7 @@ def any_(conditions: Iterable[Operand]) -> Expr:
 
 
 def min_(values: Iterable[Operand] | Operand, *others: Operand) -> Expr:
-    """Return the least of some integers. This is the core's ``min``.
+    """Return the least of a generator of integers, or of several integers, as `min` does.
 
     Args:
         values: A generator of integers, or the first of several integers.
@@ -166,7 +166,7 @@ def min_(values: Iterable[Operand] | Operand, *others: Operand) -> Expr:
 
 
 def max_(values: Iterable[Operand] | Operand, *others: Operand) -> Expr:
-    """Return the greatest of some integers. This is the core's ``max``.
+    """Return the greatest of a generator of integers, or of several integers, as `max` does.
 
     Args:
         values: A generator of integers, or the first of several integers.
@@ -179,7 +179,7 @@ def max_(values: Iterable[Operand] | Operand, *others: Operand) -> Expr:
 
 
 def first[S: Sort](element: S, condition: Callable[[S], Operand]) -> Expr:
-    """Return whether an element is the first of its sort for which a condition is true.
+    """Return whether a job or node is the first that meets a condition. Its type needs `ordered=True`.
 
     Args:
         element: An element of an ordered sort.

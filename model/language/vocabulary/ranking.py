@@ -28,16 +28,21 @@ class Ranked(Op):
 
 
 def is_argmin[S: Sort](element: S, key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None) -> Expr:
-    """Return whether an element has the least key. If several elements tie, the result is true for each of them.
+    """Test whether a job is the smallest by some measure.
 
-    Use `is_argmin` if the scheduler may break a tie in any way, for example between jobs of equal priority. gangproof
-    then tries each of the tied jobs, and you need not declare an order for the jobs.
+    To model "the smallest job starts first", let job `j` start only if `is_argmin(j, lambda k: size[k])` is true, which
+    means that no job is smaller. If several jobs tie, the result is true for each of them. gangproof then tries each
+    tied job, so the check covers every way in which the real scheduler could break the tie.
+
+    To rank jobs by several criteria, let the function `key` return a tuple, as you would for Python's `sorted`. For
+    example, `lambda k: (-priority[k], size[k])` puts the highest priority first, and the smallest job first among equal
+    priorities.
 
     Args:
-        element: The element to test.
-        key: A function from an element to its key. A key is an integer, a condition (false comes first), a ``share``,
-            an element of an ordered sort, or a tuple of these, in which later items break ties.
-        where: A function that says which elements compete. By default all do.
+        element: The job or node to test. Its type need not be declared with `ordered=True`.
+        key: A function from a job to the value to compare: an integer, a condition (false is less than true), a
+            `share`, an ordered job or node, or a tuple of these.
+        where: A function that says which jobs to compare, such as the waiting ones. By default, all.
 
     Example:
         require(is_argmin(j, lambda k: size[k], where=lambda k: phase[k] is Phase.WAITING))
@@ -46,12 +51,16 @@ def is_argmin[S: Sort](element: S, key: Callable[[S], Key], *, where: Callable[[
 
 
 def is_argmax[S: Sort](element: S, key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None) -> Expr:
-    """Return whether an element has the greatest key. If several elements tie, the result is true for each of them.
+    """Test whether a job is the greatest by some measure.
+
+    To model "the job with the highest priority starts first", let job `j` start only if
+    `is_argmax(j, lambda k: priority[k])` is true, which means that no job has a higher priority. If several jobs tie,
+    the result is true for each of them.
 
     Args:
-        element: The element to test.
-        key: A function from an element to its key, as for ``is_argmin``.
-        where: A function that says which elements compete. By default all do.
+        element: The job or node to test.
+        key: A function from a job to the value to compare, of the same kinds as for `is_argmin`.
+        where: A function that says which jobs to compare, such as the waiting ones. By default, all.
 
     Example:
         require(is_argmax(j, lambda k: size[k]))
@@ -62,14 +71,16 @@ def is_argmax[S: Sort](element: S, key: Callable[[S], Key], *, where: Callable[[
 def argmin[S: Sort](
     sort: type[S], key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None
 ) -> ComputedElement[S]:
-    """Return the first element with the least key, or None. This is the core's ``min`` with a ``key``.
+    """Pick the job or node with the lowest value.
 
-    You can compare the result, assign it, or use it as an index.
+    To pick the smallest job, write `argmin(Job, lambda k: size[k])`, which works like Python's `min` with a `key`. You
+    can use the result like any other job. If several jobs tie, the first of them wins, so the jobs must be declared
+    with `ordered=True`.
 
     Args:
-        sort: An ordered sort.
-        key: A function from an element to its key, as for ``is_argmin``.
-        where: A function that says which elements compete. If none does, the result is None.
+        sort: A type such as `Job`, declared with `ordered=True`.
+        key: A function from a job to the value to compare, of the same kinds as for `is_argmin`.
+        where: A function that says which jobs to consider. If there are none, the result is None.
 
     Example:
         require(j == argmin(Job, lambda k: size[k], where=lambda k: phase[k] == Phase.WAITING))
@@ -80,12 +91,15 @@ def argmin[S: Sort](
 def argmax[S: Sort](
     sort: type[S], key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None
 ) -> ComputedElement[S]:
-    """Return the first element with the greatest key, or None. This is the core's ``max`` with a ``key``.
+    """Pick the job or node with the highest value.
+
+    To pick the largest job, write `argmax(Job, lambda k: size[k])`, which works like Python's `max` with a `key`. If
+    several jobs tie, the first of them wins, so the jobs must be declared with `ordered=True`.
 
     Args:
-        sort: An ordered sort.
-        key: A function from an element to its key, as for ``is_argmin``.
-        where: A function that says which elements compete. If none does, the result is None.
+        sort: A type such as `Job`, declared with `ordered=True`.
+        key: A function from a job to the value to compare, of the same kinds as for `is_argmin`.
+        where: A function that says which jobs to consider. If there are none, the result is None.
 
     Example:
         require(j == argmax(Job, lambda k: size[k]))

@@ -149,15 +149,21 @@ class ShareComparison(Op):
 
 
 def share(amount: Operand, total: Operand) -> Share:
-    """Return the exact ratio ``amount / total``, such as the part of its quota that a queue uses.
+    """Compute the fraction of a quota that is in use.
 
-    You can compare a share with another share or an integer, and divide it by a weight. To sort the greatest share
-    first, use `-share(...)` as the key. A total of 0 is no error: `share(0, 0)` is 0, and `share(1, 0)` is infinite. An
-    infinite share equals only other infinite shares.
+    Fair schedulers compare queues by the fraction of its quota that each queue uses. `share(used, quota)` is that
+    fraction, computed without rounding. You can compare it with another share or with an integer, as in
+    `share(used, quota) < 1`. For weighted fairness, divide the share by the queue's weight.
+
+    To serve the queue with the lowest share first, rank the queues by `share(used, quota)`, for example in the `key` of
+    `is_argmin`. To put the highest share first, rank them by `-share(used, quota)`.
+
+    A queue may have a quota of 0, so `share` allows a total of 0. If the queue uses nothing, its share is 0. If it uses
+    anything, its share is infinite, and ties only with other infinite shares.
 
     Args:
-        amount: The numerator, an integer.
-        total: The denominator, an integer.
+        amount: The amount in use, an integer.
+        total: The amount available, an integer.
 
     Example:
         require(share(size[j], free) <= share(1, 2))
@@ -166,7 +172,11 @@ def share(amount: Operand, total: Operand) -> Share:
 
 
 def dominant(shares: Iterable[Share]) -> Share:
-    """Return the greatest of several shares, as dominant resource fairness (DRF) does for the resources of a job.
+    """Get the greatest of several shares.
+
+    Dominant resource fairness (DRF) ranks each job by the resource of which it holds the largest fraction. `dominant`
+    returns that fraction. For example, if a job holds 1 of 4 CPUs and 1 of 2 GPUs, then
+    `dominant([share(1, 4), share(1, 2)])` is one half.
 
     Args:
         shares: A generator or a list of shares.

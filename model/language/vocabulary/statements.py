@@ -25,14 +25,23 @@ from model.language.terms.walking import operands
 
 
 def require(*conditions: object, **named: object) -> None:
-    """State the guards of an action. The action can happen only if all of them are true.
+    """Say when an action can happen.
 
-    If `require` stands inside an `if` or a loop, its conditions apply only when that line is reached. If a condition is
-    false, the whole action does not happen, so even the assignments above the call have no effect.
+    An action can happen only if all of its `require` conditions are true. For example, `require(size[j] <= free)` lets
+    a job start only if it fits into the free quota. Such a condition is called a *guard*. A false guard is not an
+    error: the action simply does not happen at that moment.
+
+    You can call `require` anywhere in an action. Inside an `if` or a loop, it applies only when that line is reached.
+    If a condition is false, the whole action does not happen, so even the assignments above the `require` have no
+    effect.
+
+    To give a condition a name, pass it as a keyword argument, as in `require(has_room=size[j] <= free)`. gangproof's
+    output then calls the condition `has_room`, and you can use that name to remove or replace the condition when you
+    try out a change to the design.
 
     Args:
-        conditions: The guards.
-        named: Guards with a name. Answers show that name, and a variation can use it to replace the guard.
+        conditions: Conditions without a name.
+        named: Conditions with a name.
 
     Example:
         require(phase[j] is Phase.WAITING, has_room=size[j] <= free)
@@ -49,10 +58,18 @@ def require(*conditions: object, **named: object) -> None:
 
 
 class when:
-    """Make the writes of a ``with`` block conditional. This is the core's ``if``, and such blocks can nest.
+    """Write an `if` in the core language.
+
+    The core language, which is gangproof's lower-level notation for specs, has `with when(condition):` in place of
+    Python's `if`. For example, the assignments under `with when(size[j] <= free):` take effect only if job `j` fits.
+    You can nest such blocks.
+
+    If the condition of a `with when(...)` block is never true, the block has gone untested, and `gangproof check`
+    answers VACUOUS to warn you. If that is deliberate, end the `with` line with the comment `# intended`. You need no
+    comment if one of the spec's parameters switches the block off, such as `preempts=False`.
 
     Args:
-        condition: The condition under which the writes happen. It reads the state before the step.
+        condition: When the block's assignments happen. It reads the values from before the step.
 
     Example:
         with when(phase[j] == Phase.RUNNING):
@@ -121,12 +138,16 @@ def choose[S: Sort](domain: type[S], name: str = ...) -> S: ...
 @overload
 def choose(domain: type[enum.Enum] | range | type[bool] | Sequence[enum.Enum | int], name: str = ...) -> Expr: ...
 def choose(domain: Any, name: str = "choice") -> Expr:
-    """Return a value that the system does not control, such as whether a launch fails. gangproof tries every value.
+    """Try every outcome of an uncertain event.
+
+    Some outcomes are not up to the scheduler, such as whether a pod's launch succeeds. Use `choose` for such a value,
+    where a simulation would use a random number. For example, with `if choose(bool):`, gangproof checks both what
+    follows from a success and what follows from a failure.
 
     Args:
-        domain: The possible values: ``bool``, an enum class, a ``range`` or a sort. It may also be a list of integers,
-            or of members of one enum.
-        name: The name under which a run shows the chosen value.
+        domain: The possible values: `bool`, an enum class, a `range`, a type such as `Node`, or a list of integers or
+            of members of one enum.
+        name: The name under which the output shows the chosen value.
 
     Example:
         if choose(bool, "succeeds"):
@@ -174,7 +195,11 @@ def _domain_around(options: Sequence[Any]) -> object:
 
 
 def after(value: Operand) -> Expr:
-    """Return a value as it is after the step. Only a ``step`` property can call it.
+    """Read a value as it is after a step.
+
+    A property with the decorator `@m.step` compares the system before and after each step. In such a property, `free`
+    is the free quota before the step, and `after(free)` is the free quota after it. You cannot call `after` anywhere
+    else.
 
     Args:
         value: A variable, or any expression of variables.
