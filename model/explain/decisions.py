@@ -121,7 +121,7 @@ class _StepExplainer:
                 skips = list(self._left_out(update, pick, env, reasoner, is_outermost=not part.title))
                 part.facts += [fact for fact in skips if fact.is_decision]
                 part.remarks += [fact.stated_in(self._instance.action) for fact in skips if not fact.is_decision]
-            elif not update.is_copy:
+            elif not (update.variable.is_local and update.variable.is_generated):
                 part.facts += self._write(update, env, reasoner)
                 part.remarks += self._amount(update, env, reasoner)
                 if self._is_idle and not part.title:

@@ -22,6 +22,8 @@ from model.language.python.source import source_of
 from model.language.terms.components import Action
 from model.language.terms.definitions import as_written, stage_of
 from model.language.terms.expressions import Const, Expr, Lookup, Op, Read
+from model.language.terms.partial import Demand
+from model.language.terms.tracing import Guard
 from model.language.terms.types import EnumType
 from model.language.terms.variables import VariableBase
 from model.language.terms.walking import children, in_text
@@ -119,7 +121,7 @@ def generate_in_scopes(machines: Sequence[Machine]) -> list[dict[int, Mutant]]:
 def _dropped_guards(machine: Machine) -> Iterator[Mutant]:
     same_source = defaultdict(list)
     for action in machine.actions:
-        for guard in action.guards:
+        for guard in _written_guards(action):
             if guard.origin is None or not guard.origin.is_construct:  # a channel's own guards are not the user's
                 text = guard.name or guard_text(guard)
                 same_source[_instruction(guard.origin) or action.name, text].append((action, guard))
@@ -131,6 +133,11 @@ def _dropped_guards(machine: Machine) -> Iterator[Mutant]:
         seen[place] += 1  # the text of a guard without a name may contain a size
         key = place, guard.name or seen[place], "guard"
         yield Mutant(mutation, action.name, frozenset(id(guard) for _, guard in uses), key=key)
+
+
+def _written_guards(action: Action) -> list[Guard]:
+    """Leave out the guards by which the translation only checks that Python would raise no error."""
+    return [guard for guard in action.guards if not isinstance(as_written(guard.condition), Demand)]
 
 
 def _dropped_writes(machine: Machine) -> Iterator[Mutant]:
@@ -181,7 +188,7 @@ def _changed_expressions(machine: Machine, chosen: dict[Hashable, str]) -> Itera
 
 
 def _expressions_of(action: Action) -> Iterator[Expr]:
-    yield from (as_written(guard.condition) for guard in action.guards)
+    yield from (as_written(guard.condition) for guard in _written_guards(action))
     for update in action.updates:
         if not update.variable.is_generated:
             yield update.value

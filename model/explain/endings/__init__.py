@@ -36,8 +36,8 @@ def ending_of(run: Replayed, claim: Property | None) -> Ending:
         ending = Ending(evidence_of_fault(trace), lines=())
     elif claim is None:  # of the built-in properties, only "deadlock_free" is left
         ending = finite.deadlock(narrator)
-    elif claim.is_generated:  # the language has added it, because the spec reads x[holder] and holder may be none
-        heading = narrator.heading(lambda names: f"The spec uses none as an index {place_of(run.last, names)}")
+    elif claim.is_generated:  # the language has added it, because some code of the spec may raise an error
+        heading = narrator.heading(lambda names: f"The spec's code raises an error {place_of(run.last, names)}")
         ending = Ending(heading.evidence(doc_summary(claim.doc)), block(heading.with_numbers))
     elif claim.kind is PropertyKind.POSSIBLE:  # a goal that must stay reachable
         ending = finite.lost_goal(narrator, claim)

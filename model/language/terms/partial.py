@@ -33,6 +33,12 @@ class Partial(Ite):
     __slots__ = ()
 
 
+class Demand(Partial):
+    """A `Partial` whose ``condition`` says all about where it is defined. Undefined parts of that do not count."""
+
+    __slots__ = ()
+
+
 def with_checks(machine: Machine, name: str, updates: Sequence[Update]) -> tuple[Update, ...]:
     """Add a write to each stage that may be undefined. It sets a flag, because no property sees the stage's state."""
     found: list[Update] = []
@@ -63,6 +69,10 @@ def with_checks(machine: Machine, name: str, updates: Sequence[Update]) -> tuple
 
 def _flag(machine: Machine, action: str) -> VariableBase | None:
     return next((each for each in machine.variables if each.is_generated and each.name == action + _FLAG), None)
+
+
+def _is_flag(variable: VariableBase) -> bool:
+    return variable.is_generated and not variable.is_local
 
 
 def _are_defined(updates: Iterable[Update]) -> Expr | None:
@@ -126,6 +136,8 @@ def _declare(machine: Machine, owner: str, kind: PropertyKind, defined: Expr | N
         while any(each.name == name for each in machine.properties):
             name += "_"
         doc = f"{owner} never uses none where it needs an element, such as in an index."
+        if owner in machine._audit.translated:
+            doc = f"{owner} raises no error, such as for an index of None, a missing key or the min of an empty list."
         machine.properties.append(Property(name, doc, kind, defined, (), at, is_generated=True))
 
 
@@ -162,7 +174,7 @@ class Definedness:
     def _of_definition(self, old: Definition) -> Definition | None:
         name, body = f"{old.name}_is_defined", self.of(old.body)
         if old.stage is not None:  # a false guard must not hide that the writes before it were undefined
-            flags = [each.variable for each in old.updates if each.variable.is_generated and not each.is_copy]
+            flags = [each.variable for each in old.updates if _is_flag(each.variable)]
             body = _all(~Read(flags[0], ()) if flags else None, body)
             afterwards = None if body is None else replace(old, name=name, body=body)()
             body = _all(_are_defined(each for each in old.updates if each.stage is None), afterwards)
@@ -171,6 +183,8 @@ class Definedness:
 
 def _combined(expr: Expr, below: Sequence[Expr | None]) -> Expr | None:
     match expr:
+        case Demand(condition=condition):
+            return condition
         case Partial(condition=condition):
             return _all(below[0], condition, below[1])
         case Ite(condition=condition):

@@ -24,7 +24,7 @@ from model.language.python.explaining import explained
 from model.language.python.origins import ORIGINS, STAGE, Origins, Site, current_site
 from model.language.python.redirection import TRANSLATOR, as_read
 from model.language.terms.amendments import is_rerun, reader, redirected_helpers
-from model.language.terms.expressions import Const, Expr, Symbol, read_here
+from model.language.terms.expressions import Const, Expr, Read, Symbol, read_here
 from model.language.terms.identity import call_checked
 from model.language.terms.sizes import SET_ASIDE
 from model.language.terms.walking import conjunction, unused_name, walk
@@ -123,7 +123,7 @@ class Update:
     @property
     def is_copy(self) -> bool:
         """Whether it saves a variable for a later stage; see `carrying`."""
-        return self.variable.is_local and self.variable.is_generated
+        return self.variable.is_local and self.variable.is_generated and isinstance(self.value, Read)
 
 
 @dataclass(frozen=True, slots=True)

@@ -21,6 +21,7 @@ a Python bool or a boolean expression.
     conditions, values      build small expressions; values that depend on a condition
     items, containers       the contents of a list, set or dictionary; working copies of those
     operators, functions    Python's operators and built-in functions on all these values
+    demands, facts, checks  where Python would raise an error while it computes a value
     calls                   decides what a call runs, and what it passes
     flow                    branches, ``return``, ``break`` and ``continue``
     loops                   chooses among three forms of a loop: `at_once`, `staged`, or unrolled

@@ -21,15 +21,18 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Any
 
+from model.language.python.errors import SpecError
 from model.language.terms.definitions import expressions_of
 from model.language.terms.expressions import Expr, Ite, Op, Read, Symbol
 from model.language.terms.independence import are_independent
 from model.language.terms.types import BOOL, INT
 from model.language.terms.walking import walk
 from model.language.translation import flow
+from model.language.translation.checks import mark, stop_at_first
 from model.language.translation.conditions import Condition, both, either, exists, mentions, negation
+from model.language.translation.demands import Need
 from model.language.translation.flow import State
-from model.language.translation.items import Item, OrderMatters, is_first, total
+from model.language.translation.items import Item, OrderMatters, comes_before, is_first, total
 from model.language.translation.passes import Loop, one_pass
 from model.language.translation.reading import Place, Repetition, current, refuse
 from model.language.translation.values import (
@@ -60,16 +63,26 @@ def passes_at_once(loop: Loop, scope: Repetition) -> Iterator[Any]:
     reading.placeholders |= placeholders
     reading.scopes.append(scope)
     recording.loops.extend(binders)
+    start_of_pass, noted_needs = mark(), reading.noted_needs
+    reading.binders += scope.item.symbols
     yield from one_pass(loop, scope.item)
+    del reading.binders[start_of_pass.binders :]
     del recording.loops[len(recording.loops) - len(binders) :]
     reading.scopes.pop()
 
     end = flow.capture(loop.frame)
     updates, guards = recording.updates[first_update:], recording.guards[first_guard:]
+    needs = reading.needs[start_of_pass.needs :]
+    needed = [expr for need in needs for expr in need.expressions]
+    if any(mentions(expr, placeholders) for expr in needed):
+        scope.give_up()
+    if guards and reading.noted_needs > noted_needs and _has_order(scope.item):
+        scope.give_up()  # the order decides whether a false guard or an error comes first
     if loop.breaks or len(returns) > first_return:
         if updates or guards or scope.filled:
             scope.give_up()
         search = _Search(loop, scope, start, end, returns[first_return:])
+        search.limit(needs)
         returns[first_return:] = search.leaving(search.returns)
         loop.breaks = search.leaving(loop.breaks)
         flow.restore(search.staying())
@@ -79,7 +92,7 @@ def passes_at_once(loop: Loop, scope: Repetition) -> Iterator[Any]:
     used += [*expressions_of(updates), *(guard.condition for guard in guards), *expressions_in(tuple(scope.filled))]
     if any(mentions(expr, placeholders) for expr in used):
         scope.give_up()
-    reads = [read for read in _reads(used if updates else ()) if read.stage not in earlier]
+    reads = [read for read in _reads([*used, *needed] if updates else ()) if read.stage not in earlier]
     if not are_independent(scope.item.symbols, updates, reads):
         if reading.was_core:
             refuse(
@@ -88,6 +101,14 @@ def passes_at_once(loop: Loop, scope: Repetition) -> Iterator[Any]:
             )
         scope.give_up()
     flow.restore(replace(loop.before, values=loop.before.values | values))
+
+
+def _has_order(item: Item) -> bool:
+    try:
+        comes_before(item.copy(), item)
+    except SpecError:
+        return False
+    return True
 
 
 def _placeholder(name: str, value: Any, scope: Repetition) -> Any:
@@ -193,6 +214,12 @@ class _Search:
 
     def _condition(self, state: State | None) -> Condition:
         return state is not None and both(*state.path[len(self._loop.before.path) :])
+
+    def limit(self, needs: list[Need]) -> None:
+        """The passes after the one that leaves the loop do not run, and so raise no error."""
+        for need in needs:
+            need.ranks = self._scope.item.ranks
+        stop_at_first(needs, [replace(self._scope.item, is_present=self._leaves)])
 
     def staying(self) -> State | None:
         """Return the state after a loop that no pass has left."""

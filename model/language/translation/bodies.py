@@ -7,6 +7,7 @@ from model.language.python.errors import SpecError
 from model.language.python.redirection import TRANSLATOR
 from model.language.terms.tracing import Kind, Recording
 from model.language.translation.calls import callback
+from model.language.translation.checks import add_checks
 from model.language.translation.compiling import NoSource
 from model.language.translation.fusing import fuse_stages
 from model.language.translation.reading import READING, Plan, Reading, Replan, current
@@ -52,6 +53,7 @@ def in_rounds[T](run: Callable[[], T], new_reading: Callable[[dict[Hashable, Pla
 def _fuse(recording: Recording) -> None:
     current().is_finished = True
     if recording.kind is Kind.ACTION:
+        add_checks(recording)
         fuse_stages(recording, has_sequence=current().has_sequence)
         recording.is_hard_to_list = current().has_sequence or current().has_names or len(recording.stages) > 1
         if recording.machine is None and len(recording.stages) > 1:

@@ -37,6 +37,7 @@ from model.language.terms.identity import call_checked
 from model.language.terms.tracing import OPEN, Kind, Recording, Stage, check_writes
 from model.language.translation.bodies import in_rounds
 from model.language.translation.calls import exported
+from model.language.translation.checks import attached, mark
 from model.language.translation.compiling import translated
 from model.language.translation.fusing import may_clash
 from model.language.translation.iteration import Generated
@@ -120,7 +121,11 @@ def _call_from_core(helper: FunctionType, machine: Machine, /, *arguments: Any, 
     def run() -> Any:
         attempt.undo()
         current().skip_effects()
-        return _for_core(helper, translated(helper)(*arguments, **keywords), attempt)
+        start = mark()
+        result = attached(start, translated(helper)(*arguments, **keywords))
+        if current().needs:
+            refuse(f"a statement of {helper.__name__} may raise an error, so its caller must be translated too")
+        return _for_core(helper, result, attempt)
 
     def reading(plans: dict[Hashable, Plan]) -> Reading:
         return Reading(plans, was_core=False, is_apart=True)

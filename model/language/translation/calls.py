@@ -16,13 +16,14 @@ from typing import Any
 
 from gangproof.runtime.owners import owner_of
 from model.language.python.discarded import without_effect
-from model.language.python.errors import where
+from model.language.python.errors import is_language, where
 from model.language.python.origins import STAGE
 from model.language.python.redirection import original
 from model.language.terms.amendments import is_forwarding
 from model.language.terms.expressions import Expr
 from model.language.terms.types import BOOL
 from model.language.translation import functions, words
+from model.language.translation.checks import Mark, attached, mark
 from model.language.translation.comparisons import is_symbolic, truth
 from model.language.translation.compiling import is_translated, translated
 from model.language.translation.containers import Container, Dict, List
@@ -36,7 +37,7 @@ from model.language.translation.operators import (
     variable_of,
 )
 from model.language.translation.reading import current, refuse
-from model.language.translation.values import Either, definite, is_tuple, tuple_like, type_of
+from model.language.translation.values import Either, definite, is_tuple, needed, tuple_like, type_of
 
 
 @dataclass
@@ -46,13 +47,15 @@ class Call:
     function: Any
     is_translated: bool
     """Whether the callee understands the values of this package."""
+    start: Mark | None = None
+    """For a word of the core: where its next argument begins. The word decides where an undefined one counts."""
     copies: list[tuple[Any, list[Any]]] = field(default_factory=list)
     """The Python containers that it has got and must not change, each with its contents."""
 
 
 def callee(function: Any) -> Any:
     """Return what runs in place of ``function``."""
-    function = original(definite(function))
+    function = original(needed(function))
     owner = getattr(function, "__self__", None)
     if (owner is not None and isinstance(owner, random.Random | Iterator)) or changes_pythons_object(function):
         check_is_certain()
@@ -63,13 +66,16 @@ def callee(function: Any) -> Any:
     is_own_method = isinstance(function, MethodType) and isinstance(function.__self__, Container)
     is_own_class = isinstance(function, type) and owner_of(function).is_spec and not issubclass(function, enum.Enum)
     understands = bool(replacement) or is_own_method or is_own_class or is_translated(runs) or is_forwarding(function)
-    current().calls.append(Call(function, understands))
+    is_word = isinstance(function, FunctionType) and is_language(function.__code__) and not is_forwarding(function)
+    current().calls.append(Call(function, understands, mark() if is_word else None))
     return runs
 
 
 def argument(given: Any) -> Any:
     """Return what the callee gets for ``given``."""
     call = current().calls[-1]
+    if call.start is not None:
+        given, call.start = attached(call.start, given), mark()
     if call.is_translated:
         is_key = isinstance(getattr(call.function, "__self__", None), Container) and callable(given)
         return translated(given) if is_key and call.function.__name__ == "sort" else given
@@ -162,11 +168,18 @@ def callback(function: Callable[..., Any]) -> Callable[..., Any]:
         return function
     if is_forwarding(called):  # which only passes the result on
         return runs
+    is_for_word = called is not None and current().calls[-1].start is not None
 
     @functools.wraps(function)
     def call(*given: Any, **named: Any) -> Any:
         current().skip_effects()
-        return exported(runs(*given, **named))
+        start = mark()
+        returned = runs(*given, **named)
+        if is_for_word or called is None:  # the second is the body itself
+            returned = attached(start, returned)
+        if is_for_word:  # only the word knows for which elements it has called the function
+            del current().needs[start.needs :]
+        return exported(returned)
 
     return call
 

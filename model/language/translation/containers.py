@@ -38,10 +38,10 @@ from model.language.translation.values import (
     Compound,
     Either,
     choice,
-    defined_if,
-    definite,
+    computed_if,
     has_object,
     is_tuple,
+    needed,
     sort_of,
     with_name,
 )
@@ -304,7 +304,7 @@ class List(Container):
         return both(equal(contents.length(mine), contents.length(theirs)), *are_equal)
 
     def _position(self, index: Any) -> Any:
-        index = definite(index)
+        index = needed(index)
         if (sort := sort_of(index)) is not None:
             refuse(
                 f"a list or a tuple takes a number as its index, but {index!r} is an element of {sort.__name__}. "
@@ -328,7 +328,7 @@ class List(Container):
         if type(index) is int and index < 0:
             stored, index = contents.reversed_items(stored), -index - 1
         position = self._position(index)
-        return defined_if(self._has_position(position), contents.value_at(stored, position))
+        return computed_if(self._has_position(position), contents.value_at(stored, position))
 
     def _sliced(self, part: slice) -> list[Item]:
         stored = self.stored()
@@ -417,7 +417,7 @@ class List(Container):
         places = [replace(i, value=contents.position_of(i, stored)).where(equal(i.value, value)) for i in stored]
         if (is_missing := contents.is_empty(places)) is True:
             raise ValueError("the value is not in the list")
-        return defined_if(negation(is_missing), contents.first_value(places))
+        return computed_if(negation(is_missing), contents.first_value(places))
 
     def count(self, value: Any) -> Any:
         """As in Python."""
@@ -623,7 +623,7 @@ class Dict(Container):
         is_found, value = self._find(key)
         if is_found is False:
             raise KeyError(key)
-        return defined_if(self._has_every_member(key) or is_found, value)
+        return computed_if(self._has_every_member(key) or is_found, value)
 
     def _has_every_member(self, key: Any) -> bool:
         """Whether ``key`` is of an enum, all of whose members are keys."""

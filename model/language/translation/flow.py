@@ -32,6 +32,7 @@ from model.language.translation.conditions import (
     named_in_loops,
     negation,
 )
+from model.language.translation.demands import note
 from model.language.translation.reading import Form, Place, caller, current, refuse
 from model.language.translation.values import UNSET, choice, defined_if, with_name
 
@@ -56,8 +57,6 @@ class Function:
     scopes: int
     """How many scopes were open at its start."""
     returns: list[State] = field(default_factory=list)
-    demands: list[Condition] = field(default_factory=list)
-    """What it has asserted, if it cannot record a guard. Its result is defined only where these hold."""
 
 
 @dataclass
@@ -245,10 +244,7 @@ def end_function() -> Any:
     if state is None:  # it always raises, which has been recorded
         state = State(function.path, {}, reading.disturbed)
     restore(State(function.path, state.values, state.disturbed))
-    is_defined = both(*function.demands)
-    result = defined_if(is_defined, state.result)
-    if result is state.result:  # None or a container, which cannot be undefined
-        demand(is_defined)
+    result = state.result
     if (site := current_site()) is not None:
         site.call.results = [result] if isinstance(result, Expr) else []
     return result
@@ -264,12 +260,7 @@ def demand(condition: Condition) -> None:
     if condition is True:
         return
     if not reading.may_write:
-        function = reading.functions[-1] if reading.functions else None
-        scopes = reading.scopes[function.scopes :] if function else []
-        if function is not None and all(scope.item for scope in scopes):
-            symbols = tuple(symbol for scope in scopes for symbol in scope.item.symbols)
-            is_reached = both(*recording.conditions[len(function.path) :])
-            function.demands.append(for_all(symbols, either(negation(is_reached), condition)))
+        note(condition)
         return
     is_skipped = negation(both(*recording.conditions))
     check = lift(for_all(tuple(recording.loops), either(is_skipped, defined_if(condition, True))))

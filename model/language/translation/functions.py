@@ -7,7 +7,7 @@ import functools
 import itertools
 import math
 import operator
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from types import BuiltinFunctionType, FunctionType, MethodType
 from typing import Any, Final
@@ -22,6 +22,7 @@ from model.language.terms.properties import AllCases
 from model.language.terms.sorts import is_sort
 from model.language.terms.types import BOOL, INT, EnumType
 from model.language.translation import items as contents
+from model.language.translation.checks import stop_at_first
 from model.language.translation.comparisons import as_number, equal, identical, is_symbolic, ordered, truth
 from model.language.translation.compiling import translated
 from model.language.translation.conditions import Condition, both, either, exists, for_all, named, negation
@@ -39,19 +40,20 @@ from model.language.translation.containers import (
 )
 from model.language.translation.flow import demand
 from model.language.translation.items import Item
-from model.language.translation.iteration import Generated, assume, each_item, items_of, unchanged
+from model.language.translation.iteration import Generated, assume, each_item, expect_no_none_among, items_of, unchanged
 from model.language.translation.operators import binary, unpacked
 from model.language.translation.operators import item as item_of
 from model.language.translation.ranges import range_of
-from model.language.translation.reading import refuse
+from model.language.translation.reading import current, refuse
 from model.language.translation.values import (
     UNSET,
     Either,
     applied,
     choice,
-    defined_if,
-    definite,
+    computed_if,
+    expect_not_none,
     is_none,
+    needed,
     note_encoding,
     sort_of,
     type_of,
@@ -79,26 +81,35 @@ def _key(key: Any) -> Any:
 def all_of(values: Any) -> Condition:
     """``all``. A filter becomes the premise of an implication, so a property notices if it never holds."""
     cases = []
-    for item in each_item(values):
-        is_true = truth(item.value)
+    for item, is_true in _tested(values, until=False):
         if isinstance(item.is_present, Expr) and isinstance(is_true, Expr):
             cases.append(for_all(item.symbols, implies(item.is_present, is_true)))
         else:
             cases.append(for_all(item.symbols, either(negation(item.is_present), is_true)))
-        if cases[-1] is False:
-            return False
+    if cases and cases[-1] is False:
+        return False
     open_cases = tuple(case for case in cases if isinstance(case, Expr))
     return AllCases(open_cases) if len(open_cases) > 1 else both(*open_cases)
 
 
 def any_of(values: Any) -> Condition:
     """``any``."""
-    cases = []
+    tested = _tested(values, until=True)
+    return _any_in_halves([exists(item.symbols, both(item.is_present, is_true)) for item, is_true in tested])
+
+
+def _tested(values: Any, *, until: bool) -> Iterator[tuple[Item, Condition]]:
+    """Yield the items with their truth. Python stops at the first whose truth is ``until``."""
+    needs, tested = current().needs, []
+    first_need = len(needs)
     for item in each_item(values):
-        cases.append(exists(item.symbols, both(item.is_present, truth(item.value))))
-        if cases[-1] is True:
+        tested.append((item, truth(item.value)))
+        yield tested[-1]
+        if item.is_present is True and tested[-1][1] is until:
             break
-    return _any_in_halves(cases)
+    if len(needs) > first_need:
+        deciding = [item.where(is_true if until else negation(is_true)) for item, is_true in tested]
+        stop_at_first(needs[first_need:], deciding)
 
 
 def _any_in_halves(cases: list[Condition]) -> Condition:
@@ -109,7 +120,9 @@ def _any_in_halves(cases: list[Condition]) -> Condition:
 
 def sum_of(values: Any, /, start: Any = 0) -> Any:
     """``sum``."""
-    total = contents.total(items_of(values))
+    items = items_of(values)
+    expect_no_none_among(items)
+    total = contents.total(items)
     return total if type(start) is int and start == 0 else binary(start, "add", total)
 
 
@@ -132,6 +145,8 @@ def extreme(*arguments: Any, is_greatest: bool, key: Any = None, default: Any = 
     if is_empty is True:
         return default
     is_fixed = len(arguments) > 1  # so its values may be of any kind that has an order, such as infinity
+    if key is None and is_fixed:
+        expect_not_none(*arguments)
     if key is None and is_fixed and all(type_of(argument) == INT for argument in arguments):
         numbers = [with_name("max" if is_greatest else "min", argument) for argument in arguments]
         return (max_ if is_greatest else min_)(*numbers)
@@ -139,7 +154,7 @@ def extreme(*arguments: Any, is_greatest: bool, key: Any = None, default: Any = 
         best = _extreme_number(items, is_greatest=is_greatest)
     else:
         best = contents.first_value(sorted_items(items, _key(key), is_descending=is_greatest))
-    return defined_if(negation(is_empty), best) if default is UNSET else choice(is_empty, default, best)
+    return computed_if(negation(is_empty), best) if default is UNSET else choice(is_empty, default, best)
 
 
 def _extreme_number(items: list[Item], *, is_greatest: bool) -> Any:
@@ -169,16 +184,17 @@ def _next(values: Any, default: Any = UNSET, /) -> Any:
             "next() takes a generator expression here, as in next((j for j in Job if waits[j]), None). For a value "
             "per element, use m.constant"
         )
-    items = []
+    items, first_need = [], len(current().needs)
     for item in each_item(values):
         items.append(item)
         if item.is_fixed and values.step is not unchanged and not _needs_translation(values.source):
             break
+    stop_at_first(current().needs[first_need:], items)
     is_empty = contents.is_empty(items)
     if is_empty is True and default is UNSET:
         refuse("this generator is always empty. Give next() a default")
     first = contents.first_value(items)
-    return defined_if(negation(is_empty), first) if default is UNSET else choice(is_empty, default, first)
+    return computed_if(negation(is_empty), first) if default is UNSET else choice(is_empty, default, first)
 
 
 # ---- new sequences
@@ -290,12 +306,12 @@ def _from_keys(keys: Any, value: Any = None, /) -> Dict:
 
 
 def _absolute(value: Any, /) -> Any:
-    number = named("value", as_number(definite(value)))
+    number = named("value", as_number(needed(value)))
     return choice(ordered("<", number, 0), -number, number)
 
 
 def _integer(value: Any, /) -> Any:
-    value = definite(value)
+    value = needed(value)
     if type_of(value) not in (INT, BOOL):
         refuse(f"int() takes a number or a condition, not {value!r}")
     return as_number(value)
@@ -303,7 +319,7 @@ def _integer(value: Any, /) -> Any:
 
 def _rounded(value: Any, /, *, is_up: bool) -> Any:
     """``math.ceil`` or ``math.floor``."""
-    value = definite(value)
+    value = needed(value)
     if not isinstance(value, Share):
         return _integer(value)
     (ratio, *others) = value.ratios

@@ -33,6 +33,7 @@ from model.language.translation.conditions import (
     rebuilt,
     with_symbols,
 )
+from model.language.translation.reading import current
 from model.language.translation.values import choice
 
 _MAX_WRITES = 30
@@ -241,18 +242,24 @@ def _join_independent_stages(recording: Recording) -> None:
     writes: dict[Stage, list[Update]] = {stage: [] for stage in recording.stages}
     for update in recording.updates:
         writes[update.stage or first].append(update)
-    read = set(_reads(recording))
+    read, guarded = set(_reads(recording)), {guard.stage for guard in recording.guards}
     moves: dict[Stage, Stage] = {}
     head, joined = first, list(writes[first])
     for stage in recording.stages[1:]:
         is_in_same_loops = list(map(id, stage.symbols)) == list(map(id, head.symbols))
         depends = any((stage, id(update.variable)) in read for update in joined)
+        depends = depends or (stage in guarded and any(map(_may_be_undefined, joined)))  # a false guard would hide it
         if is_in_same_loops and not depends and not any(may_clash(a, b) for a in joined for b in writes[stage]):
             moves[stage] = head
             joined += writes[stage]
         else:
             head, joined = stage, list(writes[stage])
     _move(recording, moves)
+
+
+def _may_be_undefined(update: Update) -> bool:
+    parts = () if update.variable.may_be_undefined else expressions_of([update])
+    return any(current().definedness.of(part) is not None for part in parts)
 
 
 def _roots(recording: Recording) -> Iterator[tuple[Expr, Stage]]:

@@ -193,8 +193,13 @@ def position_of(item: Item, items: Sequence[Item]) -> Any:
 
 def is_first(item: Item, items: Sequence[Item]) -> Condition:
     """Return whether ``item``, which is one of ``items``, is present and the first."""
-    condition: Condition = named("is_first", both(item.is_present, is_empty(list(_rivals(item, items)))))
+    condition: Condition = named("is_first", both(item.is_present, is_earliest(item, items)))
     return condition
+
+
+def is_earliest(item: Item, items: Sequence[Item]) -> Condition:
+    """Return whether none of ``items`` comes before ``item``."""
+    return is_empty(list(_rivals(item, items)))
 
 
 # ---- questions that need no order

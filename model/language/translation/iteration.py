@@ -1,7 +1,7 @@
 """Turns anything that a body iterates over into items: a sort, a set or a queue of the state, or a comprehension."""
 
 import contextlib
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from typing import Any
 
@@ -15,7 +15,7 @@ from model.language.terms.sorts import is_sort
 from model.language.translation.conditions import Condition, both, named_in_loops, negation
 from model.language.translation.items import Item, Rank, concatenated, numbered, one_by_one
 from model.language.translation.reading import Form, Plan, Repetition, Replan, current, refuse
-from model.language.translation.values import Compound, Either, definite, has_object, is_tuple
+from model.language.translation.values import Compound, Either, expect_not_none, has_object, is_tuple, needed
 
 MAX_VALUES = 1_000
 
@@ -69,11 +69,15 @@ class Generated(NoPythonValue):
 
     def apply(self, item: Item) -> tuple[Condition, Any]:
         """Return the condition of the filters for ``item``, and the result of ``step``."""
-        path = current().recording.conditions
-        start = len(path)
+        path, needs = current().recording.conditions, current().needs
+        start, first_need = len(path), len(needs)
         result = self.step(item.value)
+        for need in needs[first_need:]:
+            need.ranks = ()  # which were those of some other generator
         if isinstance(result, Generated):
             result = list(result.items())
+        for need in needs[first_need:]:
+            need.ranks = (*item.ranks, *need.ranks)
         passes_filters = both(*path[start:])
         del path[start:]
         return passes_filters, result
@@ -113,12 +117,13 @@ def unchanged(value: Any) -> tuple[Any]:
 def for_item(item: Item, *, may_write: bool = False, plan: Plan | None = None) -> Iterator[None]:
     """Run the code inside the block for the values of ``item``."""
     reading = current()
-    path, scopes = len(reading.recording.conditions), len(reading.scopes)
+    path, scopes, binders = len(reading.recording.conditions), len(reading.scopes), len(reading.binders)
+    reading.binders += item.symbols
     assume(item.is_present)
     if not may_write:
         reading.scopes.append(Repetition(of_generator=plan))
     yield
-    del reading.recording.conditions[path:], reading.scopes[scopes:]
+    del reading.recording.conditions[path:], reading.scopes[scopes:], reading.binders[binders:]
 
 
 def assume(condition: Condition) -> bool:
@@ -132,6 +137,14 @@ def assume(condition: Condition) -> bool:
 def items_of(source: Any, name: str | None = None) -> list[Item]:
     """Return the items of ``source``, with symbols of their own. ``name`` is the user's name for one of its values."""
     return list(each_item(source, name))
+
+
+def expect_no_none_among(items: Iterable[Item]) -> None:
+    """Call this for the items of a sum or the like, which Python refuses for None."""
+    for item in items:
+        if isinstance(item.value, Either):
+            with for_item(item):
+                expect_not_none(item.value)
 
 
 def _are_both_collections(mixture: Either) -> bool:
@@ -150,7 +163,7 @@ def each_item(source: Any, name: str | None = None) -> Iterator[Item]:
         first = [item.where(source.condition) for item in items_of(source.first, name)]
         second = [item.where(negation(source.condition)) for item in items_of(source.second, name)]
         return iter(concatenated(first, second))
-    source = definite(source)
+    source = needed(source)
     if isinstance(source, Fresh):
         return iter(source)
     if isinstance(source, Generated):

@@ -33,10 +33,11 @@ from model.language.translation.values import (
     Either,
     Unknown,
     applied,
-    defined_if,
-    definite,
+    computed_if,
+    expect_not_none,
     has_object,
     is_tuple,
+    needed,
     note_encoding,
     sort_of,
     type_of,
@@ -86,7 +87,7 @@ _CHANGING: Final = frozenset(
 def checked(held: Any) -> Any:
     """Return what a name holds, if it has a value here."""
     if isinstance(held, Either) and held.second is UNSET:
-        return defined_if(held.condition, checked(held.first))
+        return computed_if(held.condition, checked(held.first))
     if type(held) is Unknown:
         held.loop.give_up()
     if held is UNSET:
@@ -126,6 +127,7 @@ def compare(left: Any, sign: str, right: Any) -> Any:
             return _contains(right, left)
         case "!=" | "is not" | "not in":
             return _unequal(compare(left, {"!=": "==", "is not": "is", "not in": "in"}[sign], right))
+    expect_not_none(left, right)
     return ordered(sign, left, right)
 
 
@@ -158,7 +160,7 @@ def _contains(container: Any, wanted: Any) -> Any:
 
 def unary(name: str, operand: Any) -> Any:
     """Return ``-operand``, or the like for another function of `operator`."""
-    operand = definite(operand)
+    operand = needed(operand)
     if type(operand) is bool and name == "invert":  # a condition that has turned out not to depend on the state
         return not operand
     if isinstance(operand, Expr) and name != "invert":
@@ -168,14 +170,14 @@ def unary(name: str, operand: Any) -> Any:
 
 def binary(left: Any, name: str, right: Any) -> Any:
     """Return ``left + right``, or the like for another function of `operator`."""
-    left, right = definite(left), definite(right)
+    left, right = needed(left), needed(right)
     if isinstance(left, Container) or isinstance(right, Container):
         return _of_containers(left, name, right)
     if isinstance(left, str) and is_symbolic(right):
         refuse("a value of the state cannot be put into a string. For a value per element, use m.constant")
     if name == "truediv" and is_symbolic((left, right)) and type_of(left) and type_of(right):
         total = as_number(right)
-        return share(as_number(left), defined_if(_unequal(equal(total, 0)), total))
+        return share(as_number(left), computed_if(_unequal(equal(total, 0)), total))
     if name in ("floordiv", "mod") and isinstance(right, Expr) and type_of(left):
         return divided(as_number(left), getattr(operator, name), as_number(right))
     if name == "xor" and type_of(left) == type_of(right) == BOOL:
@@ -216,7 +218,7 @@ def in_place(left: Any, name: str, right: Any) -> Any:
 
 def unpacked(whole: Any, count: int) -> tuple[Any, ...]:
     """Return the ``count`` values of ``whole``, for an assignment to several targets."""
-    whole = definite(whole)
+    whole = needed(whole)
     if isinstance(whole, Container | Generated) or is_sort(whole):
         listed = List(items_of(whole))
         if not all(item.is_fixed for item in listed.stored()):
@@ -247,6 +249,8 @@ def flattened(whole: Any, shape: tuple[Any, ...] | None) -> list[Any]:
 
 def item(owner: Any, index: Any) -> Any:
     """Return ``owner[index]``."""
+    if isinstance(owner, VariableBase | Table | Handle):
+        _expect_elements(index)
     if isinstance(owner, VariableBase | Table):
         cell = value(cast(Any, owner)[index])
         current().cells[id(cell)] = cell, owner
@@ -266,6 +270,10 @@ def item(owner: Any, index: Any) -> Any:
     if isinstance(owner, collections.defaultdict) and index not in owner:
         check_is_certain()
     return value(owner[index])
+
+
+def _expect_elements(index: Any) -> None:
+    expect_not_none(*(index if is_tuple(index) else (index,)))
 
 
 def is_pythons_container(owner: object) -> bool:
@@ -313,7 +321,7 @@ class _Old:
 
     @property
     def amount(self) -> Any:
-        return as_number(definite(self.operand))
+        return as_number(needed(self.operand))
 
     def result(self) -> Any:
         with reading_in(self.stage):
@@ -332,13 +340,15 @@ class Target:
     __owner: Any
 
     def __init__(self, owner: Any) -> None:
-        object.__setattr__(self, "_Target__owner", definite(variable_of(checked(owner))))
+        object.__setattr__(self, "_Target__owner", needed(variable_of(checked(owner))))
 
     def __getitem__(self, index: Any) -> _Old:
         return _Old(lambda: item(self.__owner, index), is_cell=isinstance(self.__owner, VariableBase))
 
     def __setitem__(self, index: Any, new: Any) -> None:
         owner = self.__owner
+        if isinstance(owner, VariableBase | Handle):
+            _expect_elements(index)
         if isinstance(new, _Old) and new.is_addition:
             owner[index] = getattr(operator, f"i{new.operator}")(owner[index], new.amount)
         elif isinstance(new, _Old) and isinstance(owner, Dict):
@@ -349,7 +359,7 @@ class Target:
                 owner.set_item(index, new)
             elif owner_of(type(owner)) is Owner.MODEL:
                 note_encoding(owner)
-                owner[index] = definite(new)
+                owner[index] = needed(new)
             elif owner_of(type(owner)).is_spec and not is_pythons_container(owner):
                 translated(type(owner).__setitem__)(owner, index, new)
             else:
@@ -385,7 +395,7 @@ def _set_attribute(owner: Any, name: str, new: Any) -> None:
         if name != "next" and setter in (ReadOnly.__setattr__, object.__setattr__):
             refuse(f"{owner!r}.{name} cannot be set, and would not change the state")
         note_encoding(owner)
-        setattr(owner, name, definite(new))
+        setattr(owner, name, needed(new))
         return
     if isinstance(getattr(owner, "__dict__", {}).get(name), VariableBase | Handle):
         refuse(
@@ -410,7 +420,7 @@ def owner_for(owner: Any, name: str) -> Any:
         return variable_of(owner)
     if isinstance(owner, Either) and has_object(owner) and not isinstance(owner.first, Container):
         return _with(name, applied(lambda one: value(getattr(owner_for(one, name), name)), owner))
-    owner = definite(owner)
+    owner = needed(owner)
     if isinstance(owner, Container):
         return _with(name, getattr(owner, name) if hasattr(owner.kind, name) else getattr(owner.kind(), name))
     if isinstance(owner, Expr) and isinstance(owner.type, EnumType) and not hasattr(Expr, name):
@@ -419,6 +429,7 @@ def owner_for(owner: Any, name: str) -> Any:
             return _with(name, _for_each_member(lift(owner), members, name))
     attribute = getattr(sort_of(owner) or type(owner), name, None)
     if isinstance(attribute, FunctionType) and sort_of(owner) is not None and owner_of(attribute).is_spec:
+        expect_not_none(owner)
         return _with(name, MethodType(attribute, owner))
     if (
         isinstance(attribute, property)

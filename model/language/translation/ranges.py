@@ -14,7 +14,7 @@ from model.language.translation.containers import List
 from model.language.translation.flow import demand
 from model.language.translation.items import Item, Rank, one_of
 from model.language.translation.reading import current, refuse
-from model.language.translation.values import defined_if, definite
+from model.language.translation.values import computed_if, defined_if, needed
 
 _MAX_LENGTH = 64
 """Each value is one more copy of the loop's statements."""
@@ -31,7 +31,7 @@ _ANY_DIVISOR = (
 
 def range_of(*ends: Any) -> List:
     """``range``."""
-    start, stop, step = [as_number(definite(end)) for end in ((0, *ends, 1) if len(ends) == 1 else (*ends, 1))[:3]]
+    start, stop, step = [as_number(needed(end)) for end in ((0, *ends, 1) if len(ends) == 1 else (*ends, 1))[:3]]
     if is_symbolic(step) or step not in (1, -1):
         refuse("a range that depends on the state must have the step 1 or -1")
     starts_at_zero = type(start) is int and start == 0
@@ -57,7 +57,8 @@ def divided(dividend: Any, operation: Callable[[Any, int], Any], divisor: Expr) 
         return operation(-dividend, -value) if operation is operator.floordiv else -operation(-dividend, -value)
 
     cases = [(divisor == value, result_for(value)) for value in range(bounds[0], bounds[1] + 1) if value != 0]
-    return defined_if(either(*(is_it for is_it, _ in cases)), one_of(cases) if cases else 0)
+    result = computed_if if bounds[0] <= 0 <= bounds[1] else defined_if
+    return result(either(*(is_it for is_it, _ in cases)), one_of(cases) if cases else 0)
 
 
 class _Unbounded(Exception):

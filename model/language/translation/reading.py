@@ -13,9 +13,11 @@ from types import FrameType
 from typing import Any, NoReturn
 
 from model.language.python.errors import SpecError, where
+from model.language.terms.expressions import Symbol
 from model.language.terms.partial import Definedness
 from model.language.terms.sorts import Sort
 from model.language.terms.tracing import OPEN, Kind, Recording, Stage
+from model.language.translation.facts import Literal, Shapes
 
 type Place = tuple[FrameType, str]
 """A local name of a running function."""
@@ -124,6 +126,15 @@ class Reading:
     """By identity, the expressions whose depth or size is known."""
     definedness: Definedness = field(default_factory=Definedness)
     """One for the whole body, because each pass of an unrolled loop builds on the expressions of the last."""
+    shapes: Shapes = field(default_factory=Shapes)
+    needs: list[Any] = field(default_factory=list)
+    """Where Python may raise an error; see `demands`."""
+    noted_needs: int = 0
+    """How many of those there have been, since some are settled at once."""
+    premises: list[Literal] = field(default_factory=list)
+    """What must hold, besides the path, for Python to run the present operation."""
+    binders: list[Symbol] = field(default_factory=list)
+    """The symbols of the loops and comprehensions for whose values it runs at once."""
     passes: int = 0
     """How many passes have been unrolled."""
     is_finished: bool = False

@@ -6,6 +6,7 @@ from typing import Any
 
 from model.language.data.queues import ElementQueue
 from model.language.translation.calls import argument, arguments, callee, keywords, result, spread, statement
+from model.language.translation.checks import attached, mark
 from model.language.translation.comparisons import equal, is_constant, truth
 from model.language.translation.conditions import Condition, negation
 from model.language.translation.containers import Dict, List, Set
@@ -52,6 +53,7 @@ __all__ = [
     "arguments",
     "assigned",
     "assume",
+    "attached",
     "begin_function",
     "binary",
     "callee",
@@ -81,6 +83,7 @@ __all__ = [
     "leave_function",
     "leave_loop",
     "leave_pass",
+    "mark",
     "owner_for",
     "part",
     "passes",

@@ -412,7 +412,10 @@ class _Rewriter(ast.NodeTransformer):
         return _call("unary", _OPERATORS[type(node.op)], self.visit(node.operand))
 
     def visit_BinOp(self, node: ast.BinOp) -> ast.AST:
-        return _call("binary", self.visit(node.left), _OPERATORS[type(node.op)], self.visit(node.right))
+        left, right = self.visit(node.left), self.visit(node.right)
+        if isinstance(node.op, ast.BitAnd | ast.BitOr):  # which are words of the core
+            right = _call("attached", _call("mark"), right)
+        return _call("binary", left, _OPERATORS[type(node.op)], right)
 
     def visit_Compare(self, node: ast.Compare) -> ast.AST:
         middle = (getattr(operand, "op", None) for operand in node.comparators[:-1])

@@ -6,7 +6,6 @@ item by item. Any other pair is kept as an `Either`, which can be tested and com
 
 import collections
 import enum
-import functools
 import math
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from types import SimpleNamespace
@@ -36,6 +35,7 @@ from model.language.translation.conditions import (
     negation,
     with_symbols,
 )
+from model.language.translation.demands import expect, supposing
 from model.language.translation.reading import Repetition, refuse
 from model.language.vocabulary.shares import Ratio, Share
 
@@ -284,6 +284,26 @@ def defined_if(condition: Condition, value: Any) -> Any:
     return tuple_like(value, [defined_if(condition, part) for part in value]) if is_tuple(value) else value
 
 
+def computed_if(condition: Condition, value: Any) -> Any:
+    """Return the ``value`` of an operation for which Python raises an error unless ``condition`` holds."""
+    expect(condition)
+    return defined_if(condition, value)
+
+
+def expect_not_none(*operands: Any) -> None:
+    """Call this for an operation that Python refuses for None."""
+    for operand in operands:
+        if isinstance(operand, Either | ComputedElement):
+            expect(negation(is_none(operand)))
+
+
+def needed(value: Any) -> Any:
+    """Like `definite`, for an operand of the user's own operation."""
+    if isinstance(value, Either):
+        expect_not_none(value)
+    return definite(value)
+
+
 def definite(value: Any) -> Any:
     """Return ``value`` for a use that None does not have, such as a sum."""
     if not isinstance(value, Either):
@@ -298,8 +318,14 @@ def applied(function: Callable[[Any], Any], value: Any) -> Any:
     if not isinstance(value, Either):
         return function(value)
     if value.second is None:
-        return defined_if(value.condition, applied(function, value.first))
-    return value.apply(functools.partial(applied, function))
+        with supposing(value.condition):
+            result = applied(function, value.first)
+        return computed_if(value.condition, result)
+    with supposing(value.condition):
+        first = applied(function, value.first)
+    with supposing(value.condition, False):
+        second = applied(function, value.second)
+    return choice(value.condition, first, second)
 
 
 def _refuse_mixture(value: Either) -> NoReturn:

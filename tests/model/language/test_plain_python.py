@@ -8,6 +8,8 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from model.language import SpecError
+from model.language.terms.partial import Demand
+from model.language.terms.walking import walk
 from model.semantics import Semantics
 from tests.helpers.model.plain_python import Program, Programs, disagreement, machine_of
 
@@ -260,6 +262,45 @@ WITH_A_SEQUENCE = {
     """,
     "a guard in a sequence": "for j in Job:\n    free.next -= held[j]\n    require(free >= -1)",
 }
+_SIZES = "sizes = [held[j] for j in Job if held[j] > 1]\n"
+MAY_RAISE = {
+    "a value that only one branch uses": _SIZES + "least = min(sizes)\nif sizes:\n    free.next = least",
+    "a value that nothing uses": "first = next(j for j in Job if held[j] > 1)\nheld[a] = free or 1",
+    "a value before its guard": "size = need[holder]\nrequire(holder is not None)\nfree.next = size or 1",
+    "a write before its guard": _SIZES + "free.next = max(sizes)\nrequire(sizes)",
+    "a write that a later one replaces": _SIZES + "free.next = max(sizes)\nfree.next = 0",
+    "a default": "free.next = {0: 1, 1: 1, 2: 2, 3: 0}.get(free, 6 // (held[a] % 3))",
+    "a missing list": "free.next = len({Phase.NEW: [], Phase.RUNS: [a]}[phase[a]])",
+    "a missing text": "if ('few', 'many')[held[a]] == 'few':\n    free.next = 0",
+    "a loop over None": "for j in [a] if free else None:\n    held[j] = 0",
+    "the items of a list": "free.next = len([6 // (held[j] % 3) for j in Job])",
+    "a name of one branch": "if free:\n    n = 1\nother = n\nif free:\n    held[a] = other",
+    "an assert in a comprehension": """
+        def checked(j):
+            assert held[j]
+            return [j]
+        free.next = sum(len(checked(j)) for j in Job)
+    """,
+    "any stops early": "free.next = int(any(6 // (held[j] % 3) > 3 for j in Job))",
+    "next stops early": "free.next = next((6 // (pods[j, home[j]] % 3) for j in Job if held[j]), 0)",
+    "a search stops early": "for j in Job:\n    if 6 // (held[j] % 3) > 3:\n        break\nelse:\n    free.next = 9",
+    "a guard in an earlier pass": "for j in Job:\n    require(held[j] < 2)\n    n = 6 // (held[j] % 3)",
+    "a pass of a cycle": """
+        for j in sorted((j for j in Job if pods[j, home[j]]), key=lambda j: -held[j]):
+            share = 6 // (held[j] % 3)
+            if free > held[j]:
+                free.next -= 1
+        require(free)
+    """,
+}
+CANNOT_RAISE = {
+    "a branch": _SIZES + "if sizes:\n    least = min(sizes)\n    if free:\n        free.next = least",
+    "an early return": _SIZES + "if not sizes:\n    return\nleast = min(sizes)\nif free:\n    free.next = least",
+    "a guard": "require(holder is not None)\nsize = need[holder]\nif free:\n    free.next = size",
+    "a later argument of require": "require(holder != None, held[holder] or free)",
+    "implies": "require(implies(free > 0 and holder is not None, held[holder] > 0))",
+    "&": "require((holder is not None) & (held[holder] > 0 or free > 0))",
+}
 REFUSED = {
     "while": "while free:  # here\n    free.next -= 1",
     "try": "if free:\n    try:  # here\n        held[a] = 1\n    finally:\n        pass",
@@ -359,6 +400,27 @@ def test_a_step_in_which_python_would_raise_is_not_well_defined(body):
     assert not is_well_defined(3)
 
 
+@pytest.mark.parametrize("body", MAY_RAISE.values(), ids=MAY_RAISE)
+def test_an_error_counts_exactly_where_python_raises_it(body):
+    program = Program(body)
+    assert disagreement(program, states=20) is None
+    assert "act_is_well_defined" in [claim.name for claim in machine_of(program).properties]
+
+
+def test_a_value_that_a_property_does_not_use_may_still_raise():
+    helpers = "def least():\n    n = min(held[j] for j in Job if held[j] > 1)\n    return n if free > 2 else 0"
+    assert disagreement(Program("pass", helpers, claim="least() < 2"), states=20) is None
+
+
+@pytest.mark.parametrize("body", CANNOT_RAISE.values(), ids=CANNOT_RAISE)
+def test_a_value_that_an_earlier_test_protects_adds_no_guard_and_no_error(body):
+    semantics = Semantics(machine_of(Program(body)))
+    (action,) = semantics.machine.actions
+    (check,) = (claim for claim in semantics.machine.properties if claim.is_generated)
+    assert not any(isinstance(part, Demand) for guard in action.guards for part in walk(guard.condition))
+    assert semantics.evaluate(check.condition, (0,) * len(semantics.cells), {})
+
+
 @pytest.mark.parametrize(
     "body",
     [
@@ -399,6 +461,7 @@ def test_a_condition_that_nothing_reads_is_a_slip():
 @pytest.mark.extended
 @settings(max_examples=40, deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
 @given(st.integers(0, 10**6), st.integers(1, 2))
-def test_a_drawn_program_agrees_with_python(seed, depth):
-    program = Programs(random.Random(seed), depth).draw()
+@pytest.mark.parametrize("may_raise", [False, True])
+def test_a_drawn_program_agrees_with_python(may_raise, seed, depth):
+    program = Programs(random.Random(seed), depth, may_raise=may_raise).draw()
     assert disagreement(program) is None, program
