@@ -1,4 +1,17 @@
-"""Drivers of the reference schedulers, for ``fuzz --spec NAME --driver reference``."""
+"""Drivers of the reference schedulers, for ``fuzz --spec NAME --driver reference``.
+
+That command checks that gangproof's Python version of a scheduler agrees with the scheduler's spec. It works for the
+specs ``kubernetes``, ``kueue``, ``ray``, ``predicate_cache`` (Volcano's cache of failed placements), ``volcano``
+without preemption, and ``yunikorn`` with its default ``edition=design``.
+
+Unless you set parameters, it runs once with the spec's defaults, and once for each configuration in `scopes`.
+``--draws N`` adds random configurations. Every run checks that the spec allows each step. Only the run with the
+defaults also checks the spec's properties.
+
+Ray's autoscaler has known faults that abort a round of scaling with an error (see examples/real-ray/README.md), and
+the Python version has them too. They need ``drains=true``, ``reconfigure=true`` or ``edition=design`` (Ray 2.48).
+With any of these, add ``errors=true``, so that the spec allows the error.
+"""
 
 import pkgutil
 from collections.abc import Callable
