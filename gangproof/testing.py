@@ -259,9 +259,9 @@ def assert_caught(case: CaughtBy, *, time_limit: float | None = None) -> None:
 def assert_conforms(spec: Spec, driver: str | Callable[..., object], /, **keywords: Any) -> FuzzedDriver:
     """Assert that a scheduler's code takes only steps that a spec allows, by testing it with random inputs.
 
-    This test follows the settings of Hypothesis, the library for random testing. It takes its seed from pytest's option
-    `--hypothesis-seed`, unless you pass `seed`. If you raise Hypothesis's `max_examples` from 100 to 200, it sends
-    twice as many inputs, unless you pass `inputs` or `time_limit`.
+    The test sends random events, such as the submission of a job, to your scheduler's code. By default it sends 30,000
+    events. To send more, pass `inputs` or `time_limit`, or raise the setting `max_examples` of the test library
+    Hypothesis above 100. To choose the random seed, pass `seed`, or run pytest with `--hypothesis-seed`.
 
     If the test fails, it saves the failing inputs in Hypothesis's example database. The next run tries those inputs
     first, so you see at once whether your repair works.

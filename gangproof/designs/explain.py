@@ -149,9 +149,6 @@ def explain(
     a step can or cannot happen, pass that step, such as ``action="start(app1)"``. If you pass both, gangproof examines
     the step in that situation.
 
-    Your spec may have a parameter with the same name as an argument of ``explain``, such as ``step``. To keep the two
-    apart, give the spec its values first, as in ``explain(gangproof.machine(spec, step=2), action="start(app1)")``.
-
     Args:
         spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.
         state: A condition on the spec's variables, such as ``"state[app1] == RUNNING"``. The result has a shortest

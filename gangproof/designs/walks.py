@@ -122,8 +122,9 @@ def simulate(
 ) -> Walked:
     """Look for a violation in random runs of a spec.
 
-    Use this if a spec has too many states for `check`. Random runs cannot prove a property, so the verdict is VIOLATED
-    or UNKNOWN. To simulate jobs on a cluster, use `simulate_cluster`.
+    This function runs the spec many times with randomly chosen steps, and checks its properties along the way. Use it
+    if the spec is too large for `check`, which tries every order of steps. Random runs can find a violation but cannot
+    rule one out, so the verdict is VIOLATED or UNKNOWN. To simulate jobs on a cluster, use `simulate_cluster` instead.
 
     Args:
         spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a function that returns a machine, or a machine.

@@ -70,13 +70,13 @@ def conform(
 ) -> Conformed:
     """Check that a spec allows what a log records, and report the first record that it does not allow.
 
-    A log of YuniKorn or Kubernetes gets only a light check if you name the bundled spec and give no parameters. That
-    check works on a log of any size. It tests that each object, such as a pod, goes through its life cycle in a valid
-    order, and that the totals add up.
+    By default, a call such as ``conform("yunikorn", "events.json")`` makes only basic checks, which work on a log of
+    any size. For example, it checks that each pod goes through its life cycle in a valid order, and that no node is
+    overfull. The same default applies to ``"kubernetes"``.
 
-    To check the scheduler's decisions in a log of YuniKorn or Kubernetes too, give at least one parameter of the spec,
-    such as ``quota=4``. gangproof then infers the other parameters from the log, and checks that the spec allows the
-    whole sequence of logged steps.
+    In a log of YuniKorn or Kubernetes, gangproof does not check by default whether the scheduler made the right
+    decisions, such as which gang to start. To ask for that check, describe the logged cluster with at least one of the
+    spec's parameters, such as ``quota=4``. gangproof infers the other parameters from the log.
 
     Args:
         spec: The name of a bundled spec, ``"FILE.py:FUNCTION"``, a spec's function, or a machine.

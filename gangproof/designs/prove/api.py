@@ -70,9 +70,9 @@ def prove(
 ) -> Proved:
     """Prove properties of a spec with the solver z3, or find a run that violates one.
 
-    Usually you want ``any_values=True``. The proof then covers any number of gangs and nodes, and every value of
-    parameters such as the quota. By default, the proof covers only the parameter values that you give, although for
-    runs of any length.
+    By default, the proof covers only the parameter values that you give, such as ``jobs=3, quota=4``. Usually you want
+    more, so pass ``any_values=True``. The proof then covers any number of gangs and nodes, and every value of
+    parameters such as the quota.
 
     If you interrupt a long proof with Ctrl-C, you do not lose the properties that are already proved. The
     ``KeyboardInterrupt`` has the partial answer as text in its attribute ``__notes__``.
@@ -188,9 +188,9 @@ def verify_certificate(
 ) -> Verified:
     """Check a certificate from `prove` with a second solver, cvc5.
 
-    A certificate is a proof that ``prove`` has saved in a file. gangproof does not trust that file. It takes the facts
-    that the proof rests on, and has cvc5 prove them again for the spec that you name. So a valid proof about some other
-    spec is refused.
+    A certificate is a file in which ``prove`` has saved a proof, for example that a quota is never exceeded. This
+    function checks that proof again with cvc5, a solver that is independent of the one that found the proof. It refuses
+    the file if the proof is wrong, or is about another spec than the one that you name.
 
     Args:
         file: The certificate.

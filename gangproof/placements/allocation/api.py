@@ -57,9 +57,9 @@ def allocation_curves(
     random order, and none ever leaves. Random copies of those gangs follow, until the requests add up to 130 % of the
     cluster's GPUs by default. Each policy gets a curve of allocated GPUs against requested GPUs.
 
-    The experiment comes from the paper "Beware of Fragmentation" (USENIX ATC 2023), and it also shuffles the nodes. If
-    the input is openb, Alibaba's public trace of a GPU cluster, each pod is scheduled alone and may request a fraction
-    of a GPU.
+    This way of measuring wasted GPUs comes from the paper "Beware of Fragmentation" (USENIX ATC 2023). As in that
+    paper, gangproof lists the nodes in random order, because a policy may favour the first nodes. You can pass the
+    paper's own data as the input: Alibaba's public trace openb, whose pods are scheduled singly and may share a GPU.
 
     Args:
         cluster: Paths of manifests, folders or snapshots, Kubernetes objects, a `Cluster`, or a table of jobs (a file,

@@ -120,9 +120,9 @@ def place(
 ) -> Placed:
     """Find the best possible placement of the waiting gangs, whatever the scheduler would do.
 
-    By default, the solver starts as many gangs as possible, and then uses as few nodes as possible. If the input is a
-    table of jobs that gives them no weights, the solver puts as many GPUs to work as possible instead of counting
-    gangs. The solver evicts no pod.
+    By default, the best placement is the one that starts the most gangs on the fewest nodes, without evicting any pod.
+    If your input is a table of jobs, the first goal is instead to put the most GPUs to work. To set your own goal for
+    such a table, add a column ``weight`` that says how much it is worth to start each job.
 
     Args:
         cluster: Paths of manifests, folders or snapshots, Kubernetes objects, a `Cluster`, or a table of jobs (a file,

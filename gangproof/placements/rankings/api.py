@@ -62,9 +62,9 @@ def rank(
 ) -> Ranking:
     """Rank policies on random workloads that are known to fit.
 
-    gangproof removes the running pods from the cluster, and makes random workloads from copies of the input's gangs.
-    Each workload is known to fit, and all its gangs arrive at once. The best policy is the one that leaves the least
-    waiting. For example, a policy that starts only 48 of 64 requested GPUs has a loss of 25 %.
+    gangproof gives each scheduling policy an empty copy of your cluster, and a random mix of your gangs that could all
+    fit at once. It then measures the policy's *loss*, which is the share of the requested GPUs that the policy leaves
+    waiting. For example, a policy that starts 48 of 64 requested GPUs has a loss of 25 %. Lower is better.
 
     If you pass no `policies`, gangproof ranks the cluster's own scheduler against the same scheduler with other
     placement settings, and against a few simple heuristics such as best-fit.

@@ -129,9 +129,6 @@ class DataDeclarations:
         name: `head = m.named_element("head", Node, 0)` names the first node. You can then use `head` like any other
         node, as in `n == head` or `pods[j, head]`.
 
-        It is safe to name a node even if you check with `--symmetry`, the option that saves time by treating identical
-        nodes as interchangeable. gangproof then treats only the other nodes as interchangeable.
-
         Args:
             name: The name to show in the output.
             sort: A type such as `Node`.
@@ -249,9 +246,9 @@ class DataDeclarations:
         received message with `Delivery.KEPT` if a copy stayed in the channel and can arrive again, and with
         `Delivery.TAKEN` if not.
 
-        A channel holds at most `capacity` messages. By default, gangproof reports a send into a full channel as a value
-        out of range, so that you notice a capacity that is too small. If the real sender waits until there is room,
-        declare the channel with `blocking=True`.
+        A channel holds at most `capacity` messages. If an action sends a message into a full channel, gangproof reports
+        a violation, so that you notice that the capacity is too small. If the real sender would wait until there is
+        room, declare the channel with `blocking=True`.
 
         Args:
             name: The channel's name in the output.
@@ -296,9 +293,9 @@ class DataDeclarations:
         timer, a clock that you declare with `m.clock` counts it down, and another action handles the timeout when the
         timer has expired.
 
-        By default, a timeout is handled on time: once a timer has expired, its clock stands still until an action stops
-        or restarts that timer. If the real system may react late, for example because it only polls now and then,
-        declare the timer with `urgent=False`.
+        By default, gangproof assumes that the system reacts to a timeout at once: when a timer has expired, no more
+        time passes until an action stops or restarts that timer. If the real system may react late, for example because
+        it polls only now and then, declare the timer with `urgent=False`.
 
         Args:
             name: The timer's name in the output.

@@ -50,10 +50,10 @@ def in_order(*domains: type[Sort] | range) -> Iterable[Any]: ...
 def in_order(*domains: Any, key: Any = None, where: Any = None) -> Iterable[Any]:
     """Write a sequential loop in the core language.
 
-    A scheduler that places jobs one after another must see how much quota the earlier jobs took. In the core language,
-    which is gangproof's lower-level notation for specs, write such a loop as `for j in in_order(Job):`. The assignments
-    of each iteration then take effect together at its end, so the next iteration sees them. The whole loop is still a
-    single step.
+    To place jobs one after another, a loop must see how much quota the earlier jobs took. An ordinary `for j in Job:`
+    does that in plain Python. But in an action that is written with `with when(...)` in place of `if` (the *core
+    language*), assignments wait until the action ends. There, write `for j in in_order(Job):`, which applies the
+    assignments after each job.
 
     An `in_order` loop decides at its start which jobs it visits, and in which order, so changes that the loop makes do
     not affect that order. To visit the largest job first, pass `key=lambda k: -size[k]`. To go from last to first,
@@ -63,9 +63,9 @@ def in_order(*domains: Any, key: Any = None, where: Any = None) -> Iterable[Any]
     loop over a number of rounds instead of over the jobs, and pick the best remaining job at the start of each round.
     The second loop in the example below shows how.
 
-    An `in_order` loop has three limits. It cannot contain `require` or `choose`, so call those before or after the
-    loop. You can nest loops, also inside a `with when(...)` block, but they may have at most 1,000 iterations in all.
-    And a proof about such a loop covers only a fixed number of jobs, such as 3, and not every number.
+    An `in_order` loop cannot contain `require` or `choose`, so call those before or after the loop. You can nest loops,
+    but they may have at most 1,000 iterations in all. A proof about such a loop covers only a fixed number of jobs,
+    such as 3.
 
     Args:
         domains: What to loop over: a type declared with `ordered=True`, a range or a queue. Several types or ranges
@@ -143,13 +143,10 @@ def _loop(frame: FrameType, domains: tuple[Any, ...], key: Any, is_taken: Any, *
 def then() -> None:
     """Make earlier assignments take effect.
 
-    In the core language, which is gangproof's lower-level notation for specs, an action's assignments normally take
-    effect together at its end. Call `then()` to make the assignments so far take effect at once. For example, an action
-    can release some quota, call `then()`, and give that quota to a waiting job. The action is still a single step.
-
-    An action happens either completely or not at all, even if it calls `then()`. For example, suppose that it evicts a
-    job, calls `then()`, and then requires that a waiting job fits. If that job does not fit, the eviction does not
-    happen either.
+    Plain Python never needs `then()`, because its assignments take effect at once. You meet the call in older specs,
+    which write `with when(...)` in place of `if`, and whose assignments wait until the action ends. There, `then()`
+    applies the assignments so far, for example so that the next line can give released quota to a waiting job. The
+    action is still one step, which happens completely or not at all.
 
     Example:
         free.next += 1

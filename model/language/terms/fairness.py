@@ -81,13 +81,14 @@ def weak(action: Callable[..., Any] | Action | Each, *others: Callable[..., Any]
     If you know only that one of several events will happen, pass them together. For example, `weak(finish, fail)`
     assumes that as long as some job can finish or fail, one of the two happens in the end. It does not say which.
 
-    To assume that every single job either finishes or fails in the end, write `weak(each(finish), each(fail))`. To know
-    which job is the same in both actions, gangproof matches their parameters by name, or by position if the names
-    differ.
+    Suppose that a job ends through one of two actions, `finish(j)` and `fail(j)`. To assume that every running job ends
+    in one way or the other, write `weak(each(finish), each(fail))`. Here `each` makes the assumption for every job `j`
+    separately, so that no job is left out.
 
     Args:
         action: An action's function, or `each(action)`.
-        others: More actions, of which any one may happen instead.
+        others: More actions, of which any one may happen instead. With `each`, their parameters are paired by name,
+            or else by position.
 
     Example:
         @m.eventually(fairness=[weak(start, finish)])

@@ -23,9 +23,9 @@ def combine(base: Machine, *variations: Callable[[Machine], Machine]) -> Variati
     function that takes a spec and returns a changed copy. `combine(m, first, second)` then returns a copy of the spec
     `m` with both changes.
 
-    gangproof does not guess how to merge two changes that contradict each other. If both replace the same condition,
-    assignment, function, action or property, `combine` raises a SpecError that names both changes. It does the same if
-    one change replaces an action or another part that the other change edits.
+    If two changes contradict each other, `combine` raises a SpecError that names both. For example, both changes may
+    replace the same `require` condition. Or one change may replace the whole action `start`, while the second removes a
+    condition from the original `start`.
 
     Args:
         base: The spec to change, as a `Machine`.

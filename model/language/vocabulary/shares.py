@@ -158,8 +158,8 @@ def share(amount: Operand, total: Operand) -> Share:
     To serve the queue with the lowest share first, rank the queues by `share(used, quota)`, for example in the `key` of
     `is_argmin`. To put the highest share first, rank them by `-share(used, quota)`.
 
-    A queue may have a quota of 0, so `share` allows a total of 0. If the queue uses nothing, its share is 0. If it uses
-    anything, its share is infinite, and ties only with other infinite shares.
+    `share(used, quota)` also works for a queue whose quota is 0. The result is 0 if the queue uses nothing, and
+    infinite if it uses anything. All infinite shares count as equal.
 
     Args:
         amount: The amount in use, an integer.
