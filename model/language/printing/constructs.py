@@ -26,35 +26,6 @@ def construct_text(
     return ast.unparse(_Resolver(node, site, show, texts or {}).visit(copy.deepcopy(node)))
 
 
-def in_plain_python(node: ast.AST) -> ast.AST:
-    """Return a copy of ``node`` with ``x if c else y`` for ``ite(c, x, y)``, ``not`` for ``~``, and so on."""
-    plain: ast.AST = _PlainPython().visit(copy.deepcopy(node))
-    return plain
-
-
-class _PlainPython(ast.NodeTransformer):
-    def visit(self, node: ast.AST) -> ast.AST:
-        node = self.generic_visit(node)
-        match node:
-            case ast.Call(func=ast.Name(id="ite"), args=[condition, then, otherwise]):
-                return ast.IfExp(condition, then, otherwise)
-            case ast.Call(func=ast.Name(id="any_" | "all_" | "sum_" | "min_" | "max_" as word)):
-                return ast.Call(ast.Name(word.removesuffix("_")), node.args, node.keywords)
-            case ast.UnaryOp(op=ast.Invert(), operand=operand):
-                return ast.UnaryOp(ast.Not(), operand)
-            # Sets have ``&`` and ``|`` too, so one side must be a condition.
-            case ast.BinOp(left=left, op=ast.BitAnd() | ast.BitOr() as op, right=right) if _is_test(left) or _is_test(
-                right
-            ):
-                return ast.BoolOp(ast.And() if isinstance(op, ast.BitAnd) else ast.Or(), [left, right])
-        return node
-
-
-def _is_test(node: ast.expr) -> bool:
-    is_negation = isinstance(node, ast.UnaryOp) and isinstance(node.op, ast.Not)
-    return is_negation or isinstance(node, ast.Compare | ast.BoolOp)
-
-
 class _Resolver(ast.NodeTransformer):
     def __init__(self, root: ast.AST, site: Site, show: Callable[[Expr], str] | None, texts: Mapping[str, str]) -> None:
         inside = list(ast.walk(root))

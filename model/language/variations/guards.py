@@ -11,6 +11,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, NamedTuple
 
+from model.language.printing.spelling import normal_form
 from model.language.printing.statements import printed_guard, wording_of_listing
 from model.language.python.errors import Location, SpecError, where
 from model.language.python.origins import Site
@@ -19,7 +20,6 @@ from model.language.terms.definitions import as_written
 from model.language.terms.expressions import Expr, Let, Op, Symbol
 from model.language.terms.tracing import Guard
 from model.language.terms.walking import in_text
-from model.language.variations.spelling import in_plain_python
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
@@ -257,7 +257,7 @@ def _tokens(text: str) -> str:
 
 
 def _plain_tokens(text: str) -> str:
-    return _words(in_plain_python(text))
+    return _words(normal_form(text))
 
 
 def _words(text: str) -> str:

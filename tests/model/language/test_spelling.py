@@ -4,8 +4,8 @@ import pytest
 
 import gangproof
 from model.language import SpecError
+from model.language.printing.spelling import normal_form
 from model.language.storage.digest import digest
-from model.language.variations.spelling import in_plain_python
 
 
 @pytest.mark.parametrize(
@@ -18,7 +18,7 @@ from model.language.variations.spelling import in_plain_python
     ],
 )
 def test_core_words_are_spelt_in_python(core, plain):
-    assert in_plain_python(core) == in_plain_python(plain)
+    assert normal_form(core) == normal_form(plain)
 
 
 def with_other_guard(guard):
