@@ -1,5 +1,6 @@
 """What all tests share: Hypothesis profiles, the place of large data sets, an installed Ray."""
 
+import atexit
 import gc
 import json
 import os
@@ -44,7 +45,7 @@ def pytest_configure(config: pytest.Config) -> None:
     if not hasattr(config, "workerinput"):
         # One fresh cache for this run: workers and subprocesses share it, and earlier runs cannot affect it.
         cache = tempfile.TemporaryDirectory(prefix="gangproof-cache-")
-        config.add_cleanup(cache.cleanup)
+        atexit.register(cache.cleanup)  # which runs after gangproof has saved its translations
         os.environ["GANGPROOF_CACHE"] = cache.name
     elif (early := coverage.Coverage.current()) and config.getoption("cov_source"):
         # pytest-cov 7.1 starts two tracers in an xdist worker, and `no_cover` pauses only the second.

@@ -10,6 +10,7 @@ Every other package of the project may import this one, which therefore imports 
     diagnostic                        a warning with a code and a place
     display_names                     show a gang with a generated name by the name of its owner
     files, streams                    whether an output may replace a file, and what may be printed on a terminal
+    code_cache                        keep compiled code between runs
     deadline, interrupts, progress    limit, stop and show long work
     parallel, forks, capacity         spread a search over the CPUs that this process may use
     workers, backends                 run a sweep in other processes, or on a Ray or Dask cluster

@@ -5,6 +5,7 @@ that to be the order in which they have first run since the last run of the top 
 Running all cells therefore always gives the true order.
 """
 
+import functools
 import itertools
 import re
 import sys
@@ -236,11 +237,15 @@ def shown_file(file: str) -> str:
     """Return the path of ``file``, relative to the working directory if it is below it. For a cell, its prompt."""
     if (label := cell_label(file)) is not None:
         return label
-    path = Path(file)
     try:
-        here = Path.cwd()
+        return _relative(file, Path.cwd())
     except FileNotFoundError:  # the working directory was deleted
         return file
+
+
+@functools.lru_cache(maxsize=256)  # each body in plain Python first makes an error in the core
+def _relative(file: str, here: Path) -> str:
+    path = Path(file)
     return str(path.relative_to(here)) if path.is_relative_to(here) else file
 
 

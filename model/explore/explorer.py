@@ -306,11 +306,12 @@ class Exploration:
 
     def with_costs(self, verdict: Verdict) -> Verdict:
         """Add the totals of the costs, or a note on why they are unknown. Raises SpecError for a negative amount."""
+        if not (self.search.complete and self._counts_costs):
+            return verdict
+        # Only now, because most specs have no cost, and loading these takes a twentieth of a small check.
         from model.explore.costs.totals import totals_of
         from model.lowering.amounts import forgetful_action
 
-        if not (self.search.complete and self._counts_costs):
-            return verdict
         machine = self.program.machine
         notes = [
             Diagnostic.note(

@@ -14,7 +14,7 @@ from typing import Final
 
 from hypothesis.configuration import set_hypothesis_home_dir, storage_directory
 
-from model.explore.codegen import cache
+from gangproof.runtime import code_cache
 
 _lock: Final = threading.Lock()
 _undo: Final = ExitStack()
@@ -42,7 +42,7 @@ def hypothesis_in_cache() -> Iterator[None]:
 def _move_home() -> None:
     home = storage_directory(intent_to_write=False)
     _undo.callback(set_hypothesis_home_dir, home if isinstance(home, Path) else home.path)  # a Path in older releases
-    if folder := cache.directory():
+    if folder := code_cache.directory():
         set_hypothesis_home_dir(folder / "hypothesis")
     else:
         set_hypothesis_home_dir(_undo.enter_context(tempfile.TemporaryDirectory(prefix="gangproof-")))

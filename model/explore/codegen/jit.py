@@ -12,8 +12,9 @@ from typing import Any, Final
 import llvmlite
 import llvmlite.binding as llvm
 
+from gangproof.runtime import code_cache
 from model.explore import kernels, layout
-from model.explore.codegen import cache, translate
+from model.explore.codegen import translate
 
 
 class Code:
@@ -66,11 +67,11 @@ def _cached(identity: str, text: Callable[[], str]) -> Code:
     # Raise the first number when `_object_code` changes.
     parts = ["2", llvmlite.__version__, *map(str, llvm.llvm_version_info), *_processor(), identity]
     key = hashlib.sha256("\0".join(parts).encode()).hexdigest()
-    object_code = cache.load(key)
+    object_code = code_cache.load(key)
     if object_code is not None:
         return Code(object_code)
     object_code = _object_code(text())
-    return Code(object_code, cache.keep(key, object_code))
+    return Code(object_code, code_cache.keep(key, object_code))
 
 
 def _object_code(text: str) -> bytes:

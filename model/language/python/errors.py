@@ -16,6 +16,7 @@ from types import CodeType, FrameType, TracebackType
 from gangproof.runtime.cells import shown_file
 from gangproof.runtime.errors import UserError
 from gangproof.runtime.owners import Owner, owner_of
+from model.language.python.bytecode import per_code
 
 LANGUAGE = str(Path(__file__).parents[1]) + os.sep
 # `contextlib` enters the language's own context managers, and `enum` makes the comparisons of `phase in Phase`.
@@ -43,11 +44,16 @@ class Location:
         return shown_file(self.file)
 
 
-_location = functools.lru_cache(maxsize=4096)(Location)
+@per_code
+def _locations(_code: CodeType) -> dict[int, Location]:
+    """The known lines by their offsets. Python finds a frame's line by reading the code's table from its start."""
+    return {}
 
 
 class SpecError(UserError):
     """A mistake in a spec, with its line."""
+
+    _advice: tuple[str, ...] = ()
 
     def __init__(self, message: str, at: Location | None) -> None:
         self.message = message
@@ -57,10 +63,10 @@ class SpecError(UserError):
             errors.append(self)
 
     def add_advice(self, advice: str) -> None:
-        """Append a sentence to the message, unless it is there already."""
-        if advice not in self.message:
-            stop = "" if self.message.endswith((".", "?")) else "."
-            self.message = f"{self.message}{stop} {advice}"
+        """Add a line to the message, unless it has been added before."""
+        if advice not in self._advice:
+            self._advice += (advice,)
+            self.message = f"{self.message}\n{advice}"
             self.args = (f"{self.at}: {self.message}" if self.at else self.message,)
 
     @property
@@ -135,7 +141,10 @@ def user_frame(frame: FrameType) -> FrameType:
 def line_of(frame: FrameType) -> Location:
     """The line that ``frame``, or its nearest caller outside this package, executes."""
     frame = user_frame(frame)
-    return _location(frame.f_code.co_filename, frame.f_lineno)
+    known = _locations(frame.f_code)
+    if (found := known.get(frame.f_lasti)) is None:
+        found = known[frame.f_lasti] = Location(frame.f_code.co_filename, frame.f_lineno)
+    return found
 
 
 def spec_line(frame: FrameType) -> Location:

@@ -5,7 +5,6 @@ conditional write for every element.
 """
 
 import contextlib
-from abc import ABC, abstractmethod
 from collections.abc import Iterator
 
 from model.language.python.errors import SpecError, where
@@ -26,7 +25,7 @@ def bound_symbol[S: Sort](sort: type[S]) -> S:
     return sort(sort.__name__.lower())
 
 
-class ComputedElement[S](NoPythonValue, ABC):
+class ComputedElement[S](NoPythonValue):
     """An element of a sort, or none, given by a condition that at most one element satisfies."""
 
     _name: str
@@ -35,9 +34,9 @@ class ComputedElement[S](NoPythonValue, ABC):
     _may_be_none = True
     _compares_with_symbols = True
 
-    @abstractmethod
     def _holds(self, symbol: Symbol) -> Expr:
-        """Return whether the element is ``symbol``."""
+        """Return whether the element is ``symbol``. An abstract base class would slow down each `isinstance`."""
+        raise NotImplementedError
 
     def __repr__(self) -> str:
         refuse_text(self._name)

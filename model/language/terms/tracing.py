@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import ast
 import enum
+import functools
 import itertools
 import operator
 import pkgutil
@@ -350,11 +351,15 @@ def record(
         return run(check_writes)
     except SpecError as error:
         refusal = error
-    # By name, because that package imports this one. A spec in core words never loads it.
-    record_translated = pkgutil.resolve_name("model.language.translation.bodies:record_translated")
     was_core = is_rerun() and machine is not None and name not in machine._audit.translated
-    recorded: tuple[Recording, object] = record_translated(run, refusal, was_core=was_core)
+    recorded: tuple[Recording, object] = _translation()(run, refusal, was_core=was_core)
     return recorded
+
+
+@functools.cache
+def _translation() -> Any:
+    """By name, because that package imports this one. A spec in core words never loads it."""
+    return pkgutil.resolve_name("model.language.translation.bodies:record_translated")
 
 
 def check_writes(recording: Recording) -> None:

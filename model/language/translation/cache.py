@@ -1,20 +1,21 @@
-"""Keeps the translated code of the bundled specs where and when Python keeps compiled modules.
+"""Keeps the translated code of the bundled specs between runs, beside the compiled search.
 
 Parsing and rewriting the functions of a design takes twice as long as the rest of its build, and each command would
-repeat it. A user's files are not kept, because they change often.
+repeat it. ``__pycache__`` would not do, because an installation is often read-only. A user's files are not kept,
+because they change often.
 """
 
 import atexit
 import contextlib
 import functools
+import hashlib
 import marshal
-import os
-import sys
 from collections.abc import Callable
-from importlib.util import cache_from_source
+from importlib.util import MAGIC_NUMBER
 from pathlib import Path
 from types import CodeType
 
+from gangproof.runtime import code_cache
 from gangproof.runtime.owners import Owner, checksum, owner_of
 
 _TRANSLATOR = ("syntax.py", "compiling.py")
@@ -32,16 +33,14 @@ class Cache:
     """The translations of the functions in one ``source`` file."""
 
     def __init__(self, source: str) -> None:
-        self._file = Path(cache_from_source(source)).with_suffix(".translated")
-        self._key: tuple[str | int, ...] | None = None
+        self._key: str | None = None
         self._translations: dict[CodeType, CodeType] = {}
         self._has_news = False
-        with contextlib.suppress(OSError, EOFError, ValueError, TypeError):  # a missing or damaged file is empty
+        with contextlib.suppress(OSError):  # an installation may lack the sources
             inputs = (Path(source), *map(Path(__file__).with_name, _TRANSLATOR))
-            self._key = (source, *map(checksum, inputs))
-            key, translations = marshal.loads(self._file.read_bytes())
-            if key == self._key:
-                self._translations = dict(translations)
+            self._key = hashlib.sha256(ascii((MAGIC_NUMBER, source, *map(checksum, inputs))).encode()).hexdigest()
+            if (stored := code_cache.load(self._key)) is not None:
+                self._translations = dict(marshal.loads(stored))
 
     def translation(self, code: CodeType, translate: Callable[[CodeType], CodeType]) -> CodeType:
         """Return ``translate(code)``, and remember it."""
@@ -51,16 +50,9 @@ class Cache:
         return found
 
     def save(self) -> None:
-        """Write the file if there is more to keep. Another process sees all of it, or none."""
-        if not self._has_news or self._key is None or sys.dont_write_bytecode:
-            return
-        draft = self._file.with_suffix(f".{os.getpid()}")
-        with contextlib.suppress(OSError):
-            try:
-                draft.write_bytes(marshal.dumps((self._key, tuple(self._translations.items()))))
-                draft.replace(self._file)
-            finally:
-                draft.unlink(missing_ok=True)
+        """Store the translations if there is more to keep. A failure only costs time, and so is silent."""
+        if self._has_news and self._key is not None:
+            code_cache.keep(self._key, marshal.dumps(tuple(self._translations.items())))
 
 
 @functools.cache

@@ -3,7 +3,7 @@
 After ``if not sizes: return``, the call ``min(sizes)`` cannot fail, and so needs no check. See `demands`.
 """
 
-from collections.abc import Hashable, Iterable
+from collections.abc import Iterable
 
 from model.language.terms.expressions import Const, Expr, Ite, Let, Lookup, Op, Quantified, Read, Symbol
 from model.language.terms.partial import Definedness, Demand, Partial
@@ -18,8 +18,8 @@ class Shapes:
     """Numbers expressions such that two have one number only if they always have the same value."""
 
     def __init__(self) -> None:
-        self._numbers: dict[Hashable, int] = {}
-        self._known: dict[Hashable, tuple[Expr, int]] = {}  # holding an expression keeps its identity unique
+        self._numbers: dict[object, int] = {}
+        self._known: dict[object, tuple[Expr, int]] = {}  # holding an expression keeps its identity unique
 
     def of(self, expr: Expr, stage: Stage | None = None, bound: tuple[int, ...] = ()) -> int:
         """Return the number of ``expr``. A symbol whose uid is in ``bound`` counts by its place there."""
@@ -29,7 +29,7 @@ class Shapes:
             self._known[key] = expr, self._numbers.setdefault(self._shape(expr, stage, bound), len(self._numbers))
         return self._known[key][1]
 
-    def _shape(self, expr: Expr, stage: Stage | None, bound: tuple[int, ...]) -> Hashable:
+    def _shape(self, expr: Expr, stage: Stage | None, bound: tuple[int, ...]) -> object:
         def parts(operands: Iterable[Expr]) -> tuple[int, ...]:
             return tuple(self.of(operand, stage, bound) for operand in operands)
 
@@ -60,12 +60,12 @@ class Facts:
 
     def __init__(self, shapes: Shapes, known: Iterable[Literal]) -> None:
         self._shapes = shapes
-        self._known: set[tuple[Hashable, bool]] = set()
-        self._answers: dict[tuple[Hashable, bool], bool] = {}
+        self._known: set[tuple[object, bool]] = set()
+        self._answers: dict[tuple[object, bool], bool] = {}
         for condition, truth in known:
             self._assume(condition, truth)
 
-    def _key(self, condition: Expr, truth: bool) -> tuple[Hashable, bool]:
+    def _key(self, condition: Expr, truth: bool) -> tuple[object, bool]:
         if isinstance(condition, Op) and condition.op in ("==", "!="):
             operands = frozenset(self._shapes.of(operand, condition.stage) for operand in condition.args)
             return operands, truth == (condition.op == "==")

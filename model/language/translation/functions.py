@@ -414,8 +414,9 @@ def _replacements() -> dict[Any, Callable[..., Any]]:
 
 
 REPLACEMENTS: Final = _replacements()
+_CALLABLES: Final = (type, FunctionType, BuiltinFunctionType)
 
 
 def replacement_of(function: Any) -> Callable[..., Any] | None:
     """Return what runs in place of one of Python's functions, if anything does."""
-    return REPLACEMENTS.get(function) if isinstance(function, type | FunctionType | BuiltinFunctionType) else None
+    return REPLACEMENTS.get(function) if isinstance(function, _CALLABLES) else None

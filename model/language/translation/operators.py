@@ -14,7 +14,7 @@ from model.language.data.elements import ElementScalar
 from model.language.data.queues import ElementQueue
 from model.language.data.sets import SetValue
 from model.language.python.origins import STAGE, reading_in
-from model.language.terms.expressions import Expr, Op, lift, read_here
+from model.language.terms.expressions import Expr, Op, Symbol, lift, read_here
 from model.language.terms.sorts import is_sort
 from model.language.terms.types import BOOL, EnumType
 from model.language.terms.variables import Scalar, Table, VariableBase
@@ -45,6 +45,8 @@ from model.language.translation.values import (
 from model.language.vocabulary.shares import share
 
 _OF_ONE_CELL: Final = (Scalar, ElementScalar)
+_WITH_CELLS: Final = (VariableBase, Table)
+_INDEXED_BY_ELEMENTS: Final = (*_WITH_CELLS, Handle)
 _ARITHMETIC: Final = ("add", "sub", "mul", "floordiv", "mod")
 _OF_SETS: Final = {"or": "union", "and": "intersection", "sub": "difference"}
 _IN_PLACE: Final[dict[tuple[type, str], Callable[[Any, Any], None]]] = {
@@ -99,6 +101,8 @@ def checked(held: Any) -> Any:
 
 def value(held: Any) -> Any:
     """Return what a name, an attribute or a call gives at this point. A variable of one cell is read now."""
+    if type(held) is FunctionType or isinstance(held, Symbol):  # most names
+        return held
     held = checked(held)
     if isinstance(held, _OF_ONE_CELL):
         present = held.now
@@ -249,9 +253,9 @@ def flattened(whole: Any, shape: tuple[Any, ...] | None) -> list[Any]:
 
 def item(owner: Any, index: Any) -> Any:
     """Return ``owner[index]``."""
-    if isinstance(owner, VariableBase | Table | Handle):
+    if isinstance(owner, _INDEXED_BY_ELEMENTS):
         _expect_elements(index)
-    if isinstance(owner, VariableBase | Table):
+    if isinstance(owner, _WITH_CELLS):
         cell = value(cast(Any, owner)[index])
         current().cells[id(cell)] = cell, owner
         return cell
@@ -347,7 +351,7 @@ class Target:
 
     def __setitem__(self, index: Any, new: Any) -> None:
         owner = self.__owner
-        if isinstance(owner, VariableBase | Handle):
+        if isinstance(owner, _INDEXED_BY_ELEMENTS):
             _expect_elements(index)
         if isinstance(new, _Old) and new.is_addition:
             owner[index] = getattr(operator, f"i{new.operator}")(owner[index], new.amount)

@@ -116,6 +116,7 @@ UNSET: Final = object()
 
 
 PYTHONS_CONTAINERS: Final = (list, dict, set, collections.deque)
+_ENCODED: Final = (ComputedElement, Either, Compound, Handle, Share)
 _INFINITIES: Final = {math.inf: math.inf, -math.inf: -math.inf}
 """One object for each. A search for the least cost often starts with one of them."""
 
@@ -128,8 +129,8 @@ def is_infinite(value: object) -> bool:
 
 def note_encoding(*operands: Any) -> None:
     """If what is built from ``operands`` would tell a reader nothing, let listings show the running source instead."""
-    if any(isinstance(operand, ComputedElement | Either | Compound | Handle | Share) for operand in operands):
-        if (site := current_site()) is not None and not site.is_construct:
+    for operand in operands:
+        if isinstance(operand, _ENCODED) and (site := current_site()) is not None and not site.is_construct:
             site.mark_as_construct()
 
 
@@ -293,7 +294,7 @@ def computed_if(condition: Condition, value: Any) -> Any:
 def expect_not_none(*operands: Any) -> None:
     """Call this for an operation that Python refuses for None."""
     for operand in operands:
-        if isinstance(operand, Either | ComputedElement):
+        if isinstance(operand, (Either, ComputedElement)):
             expect(negation(is_none(operand)))
 
 

@@ -7,8 +7,9 @@ from pathlib import Path
 
 import pytest
 
+from gangproof.runtime import code_cache as cache
 from model.explore import explore
-from model.explore.codegen import cache, jit
+from model.explore.codegen import jit
 from model.explore.kernels import table
 from model.results.verdict import Outcome
 from specs.gang import gang
@@ -97,6 +98,15 @@ def test_an_unwritable_cache_is_only_a_warning(tmp_path: Path) -> None:
     assert found.returncode == 0
     assert "HOLDS" in found.stdout
     assert f"compiled code cannot be cached in {place}" in " ".join(found.stdout.split())
+
+
+@pytest.mark.extended
+def test_the_translation_of_a_bundled_spec_is_kept_even_if_python_writes_no_bytecode(kept_in: Path) -> None:
+    build = "from specs.reservation.design import reservation; reservation()"
+    without_translator = "from model.language.translation import compiling; compiling.rewritten = None; "
+    for script in (build, without_translator + build):
+        subprocess.run([sys.executable, "-B", "-c", script], check=True, cwd=Path(__file__).parents[3])
+    assert len(list(kept_in.iterdir())) == 1
 
 
 def test_the_oldest_files_are_evicted(kept_in: Path, monkeypatch: pytest.MonkeyPatch) -> None:

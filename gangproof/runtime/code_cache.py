@@ -1,7 +1,7 @@
-"""An optional disk cache for object code.
+"""An optional disk cache for compiled code: the object code of a search, and the translation of a bundled spec.
 
-A file holds a digest and the object code of one module, for one processor and LLVM version. Damaged files and files of
-other users are ignored. If the cache cannot be written, every run compiles again and warns.
+A file holds a digest and some code. Its key must cover all that the code depends on. Damaged files and files of other
+users are ignored. If the cache cannot be written, every run compiles again.
 
 The directory is GANGPROOF_CACHE, or gangproof/ in XDG_CACHE_HOME or ~/.cache. An empty GANGPROOF_CACHE disables it.
 """
