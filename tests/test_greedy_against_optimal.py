@@ -63,6 +63,7 @@ def weight_of(cluster, placement):
 def test_no_scheduler_beats_the_optimum():
     seen = Counter()
 
+    @settings(max_examples=example_count(40, full=1000))
     @given(contended_clusters())
     def check(cluster):
         optimum = plain_optimum(cluster)

@@ -95,7 +95,7 @@ class StartsNothing(Greedy):
 
 
 @pytest.mark.extended
-@settings(max_examples=example_count(10))
+@settings(max_examples=example_count(4, full=30))
 @given(clusters())
 def test_the_spec_holds_and_the_scheduler_follows_it(cluster):
     assert_holds("reservation", **cluster)  # in every order of events

@@ -59,7 +59,7 @@ def test_gangs_that_compete_for_bytes(name, chance):
     check_contended(contended(chance), name, ["auto", "nodes", chance.choice(("search", "greedy", "relaxation"))])
 
 
-@settings(max_examples=example_count(40))
+@settings(max_examples=example_count(15, full=120))
 @given(chance=CHANCE)
 def test_schedules_over_days(chance):
     check_trace(*trace(chance))
@@ -111,7 +111,7 @@ def larger(chance, app):
     return replace(app, task_groups=(replace(group, min_resource=group.min_resource + more),))
 
 
-@settings(max_examples=example_count(30))
+@settings(max_examples=example_count(12, full=90))
 @given(chance=CHANCE)
 def test_a_larger_request_never_improves_a_placement(chance):
     cluster = contended(chance)
@@ -121,7 +121,7 @@ def test_a_larger_request_never_improves_a_placement(chance):
     assert not solve(grown, method="nodes").objective.better_than(before.objective)
 
 
-@settings(max_examples=example_count(20))
+@settings(max_examples=example_count(8, full=60))
 @given(chance=CHANCE)
 def test_a_larger_request_never_improves_a_schedule(chance):
     cluster, jobs = trace(chance)

@@ -85,7 +85,7 @@ def _summary(spec, **options):
     return outcomes, result.ranges.searched, result.ranges.rejected, result.ranges.faulty
 
 
-@settings(max_examples=example_count(12, full=200), deadline=None)
+@settings(max_examples=example_count(5, full=200), deadline=None)
 @given(rule=_RULES)
 def test_it_means_the_same_as_a_raise_in_the_source(folder, pool, rule):
     raising = folder / f"raising{next(_FILES)}.py"

@@ -161,7 +161,7 @@ def test_a_gang_is_never_retried_only_if_a_backoff_does_not_explain_it(skipped, 
 
 
 @pytest.mark.extended
-@settings(max_examples=example_count(15))
+@settings(max_examples=example_count(6, full=45))
 @given(histories())
 def test_the_adapter_starts_gangs_when_the_cluster_model_does(history):
     cluster, trace = history

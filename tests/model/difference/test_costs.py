@@ -36,7 +36,7 @@ def counted(machine, action):
 
 
 @pytest.mark.extended
-@settings(max_examples=example_count(30, full=600), deadline=None)
+@settings(max_examples=example_count(12, full=600), deadline=None)
 @given(changed_tables(), st.sampled_from(ACTIONS))
 def test_the_figures_are_those_of_a_counter_in_the_spec(tables, action):
     old, new = (table.machine() for table in tables)

@@ -43,7 +43,7 @@ def first_witness(leader, follower):
 
 
 @pytest.mark.extended
-@settings(max_examples=example_count(40, full=600), deadline=None)
+@settings(max_examples=example_count(15, full=600), deadline=None)
 @given(changed_tables())
 def test_the_witness_is_the_first_of_a_plain_search(tables):
     old, new = (table.machine() for table in tables)

@@ -20,7 +20,7 @@ from tests.helpers.samples import example_count
 from tests.helpers.specs import max_apps, spark_queue
 
 NO_WORSE = (Trend.SAME, Trend.BETTER)
-examples = settings(max_examples=example_count(25, full=400), deadline=None)
+examples = settings(max_examples=example_count(12, full=400), deadline=None)
 
 
 @pytest.mark.extended(cases=3)

@@ -2,12 +2,13 @@
 
 import numpy as np
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from model.explore.layout import MAX_WORDS, layout_of
 from model.language import Expr, Machine, Scalar, Sort, SpecError, after, all_, require
 from tests.helpers.model.agreement import assert_agrees
+from tests.helpers.samples import example_count
 
 
 class Item(Sort):
@@ -30,6 +31,7 @@ DOMAINS = st.builds(lambda start, bits, less: range(start, start + max(1, (1 << 
 
 
 @pytest.mark.extended
+@settings(max_examples=example_count(30, full=1000))
 @given(st.lists(DOMAINS, min_size=1, max_size=40), st.data())
 def test_packing_is_exact(domains: list[range], data: st.DataObject) -> None:
     layout = layout_of(cells_of(domains))

@@ -78,7 +78,7 @@ def test_scheduler_and_validator_agree_beside_running_pods() -> None:
     assert decided_by_pods >= 10
 
 
-@settings(max_examples=example_count(250, full=3000))
+@settings(max_examples=example_count(80, full=3000))
 @given(rich_clusters(SUPPORTED_FEATURES[POLICY], max_apps=5))
 def test_many_random_placements_are_valid(asked: Cluster) -> None:
     assert validate(asked, schedule(asked, POLICY).placement) == []

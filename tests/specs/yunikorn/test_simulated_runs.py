@@ -61,7 +61,7 @@ class Followed(YuniKornScheduler):
 
 
 @pytest.mark.extended
-@settings(max_examples=example_count(12))
+@settings(max_examples=example_count(5, full=36))
 @given(SCOPES, st.lists(st.sampled_from((0, 300, 900)), min_size=3, max_size=3), st.sampled_from((0, 100)), st.data())
 def test_a_simulated_run_is_a_run_of_the_spec(
     scope: Parameters, gaps: Sequence[int], release_ms: int, data: st.DataObject

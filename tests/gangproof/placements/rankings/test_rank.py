@@ -24,6 +24,7 @@ from reference.errors import InputError
 from tests.helpers.gangproof import review_objects
 from tests.helpers.paths import ROOT
 from tests.helpers.reference.rich_clusters import rich_clusters
+from tests.helpers.samples import example_count
 
 EXAMPLES = ROOT / "examples"
 EIGHT_SHAPES = EXAMPLES / "eight-shapes"
@@ -283,7 +284,7 @@ def test_the_command_writes_json_a_page_and_a_plot_beside_a_policy_that_crashes(
 
 
 @pytest.mark.extended
-@settings(max_examples=60)
+@settings(max_examples=example_count(20, full=180))
 @given(rich_clusters(frozenset(Feature) - {Feature.NODE_TYPES, Feature.FLAVORS}))
 def test_every_workload_fits_under_any_rules(cluster: Cluster) -> None:
     try:

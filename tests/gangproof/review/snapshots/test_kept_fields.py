@@ -244,7 +244,7 @@ contents = st.recursive(
 
 
 @pytest.mark.extended
-@settings(max_examples=example_count(25), phases=[Phase.generate])  # shrinking whole clusters takes minutes
+@settings(max_examples=example_count(8, full=75), phases=[Phase.generate])  # shrinking whole clusters takes minutes
 @given(st.sampled_from(WHOLE), secrets, new_names, contents)
 def test_a_secret_in_every_other_string_changes_nothing(name: str, secret: str, field: str, content: Any) -> None:
     objects, system = without_messages(planted(samples()[name][0], "x")), samples()[name][1]

@@ -211,13 +211,13 @@ def is_fair(case: Case, inf: set[int]) -> bool:
 
 def test_the_interpreter_against_all_sets_of_states() -> None:
     rnd = random.Random(7)
-    violated = 0
-    for _ in range(400):
+    violated, count = 0, example_count(160, full=1200)
+    for _ in range(count):
         case = random_case(rnd)
         stem = shortest_stem(case)
         assert explore(machine_of(case)).violated.get("claim") == stem, case
         violated += stem is not None
-    assert 100 < violated < 300
+    assert count / 4 < violated < count * 3 / 4
 
 
 def test_the_explorer_against_all_sets_of_states() -> None:

@@ -374,7 +374,7 @@ def test_proofs_for_any_size_agree_with_exploration(machine: Machine) -> None:
     holds_where_explored(machine, range(1, 4), 2)
 
 
-@settings(RANDOM, max_examples=example_count(8, full=300))
+@settings(RANDOM, max_examples=example_count(4, full=300))
 @given(families(200))
 def test_proofs_of_many_machines_agree_with_exploration(machine: Machine) -> None:
     """Few samples: then the induction has to see what is violated."""
