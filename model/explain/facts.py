@@ -226,7 +226,7 @@ def _in_words(fact: Fact) -> str:
         return str(fact.order)
     defined = definedness(expr)
     if defined is not None and not reasoner.value(defined, env):
-        return f"{naming.short(expr, env)} has no value, because it uses an element that is none"
+        return f"{naming.short(expr, env)} has no value, because computing it raises an error"
     about_timer = reasoner.timer_text(expr, env)
     if about_timer:
         return about_timer

@@ -68,13 +68,12 @@ def _leave_to(need: Need, conditions: Sequence[Condition]) -> None:
             part.__class__ = Ite  # type: ignore[assignment]  # in place, because the caller already holds it
 
 
-def _check(need: Need, since: Mark) -> Expr:
-    """Return a condition that is undefined where ``need`` is not met, if Python has come to the point ``since``."""
+def _is_met(need: Need, since: Mark) -> Expr:
+    """Return whether ``need`` is met, given that Python has come to the point ``since``."""
     with standing_at(need.at), reading_in(need.stage or current().recording.stages[0]):
         premises = (part if truth else negation(part) for part, truth in need.premises[since.premises :])
         is_reached = both(*need.path[since.path :], *premises)
-        is_met = lift(for_all(need.symbols[since.binders :], either(negation(is_reached), need.condition)))
-        return Demand(is_met, Const(True), Const(False))
+        return lift(for_all(need.symbols[since.binders :], either(negation(is_reached), need.condition)))
 
 
 def _loops(stage: Stage | None) -> list[int]:
@@ -100,11 +99,12 @@ def attached(since: Mark, value: Any) -> Any:
     present = len(recording.guards), _loops(recording.stage)
     own = [need for need in reading.needs[since.needs :] if (need.guards, _loops(need.stage)) == present]
     reading.needs[since.needs :] = [need for need in reading.needs[since.needs :] if need not in own]
-    checks = [_check(need, since) for need in own if not (isinstance(value, Expr) and _is_used_by(value, need))]
-    if not checks:
+    are_met = [_is_met(need, since) for need in own if not (isinstance(value, Expr) and _is_used_by(value, need))]
+    if not are_met:
         return value
     with standing_at(getattr(value, "at", own[0].at)):
-        return both(*checks) & value if type_of(value) == BOOL else defined_if(both(*checks), value)
+        check = Demand(lift(both(*are_met)), Const(True), Const(True))  # which changes no value
+        return check & value if type_of(value) == BOOL else defined_if(check, value)
 
 
 def _is_used_by(root: Expr, need: Need) -> bool:
@@ -119,7 +119,8 @@ def add_checks(recording: Recording) -> None:
     """Add a guard or a write to a finished action for each need that it does not imply."""
     reading = current()
     for need in reversed([need for need in reading.needs if not _is_implied(need, recording)]):
-        check = _check(need, Mark())
+        with standing_at(need.at), reading_in(need.stage or recording.stages[0]):
+            check = Demand(_is_met(need, Mark()), Const(True), Const(False))
         is_before_guard = any(guard.stage is need.stage for guard in recording.guards[need.guards :])
         if reading.has_sequence and need.stage is not None and not is_before_guard:
             # A loop has no guards, and one after it would repeat its work.
