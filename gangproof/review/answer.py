@@ -1,6 +1,7 @@
 """The answer of ``review``: the problems, their fixes, and then the verdicts."""
 
 from collections.abc import Collection, Hashable, Iterator, Sequence
+from dataclasses import replace
 from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
@@ -146,9 +147,11 @@ def _short(
 
 def _loss(review: Review) -> Iterator[Block]:
     """Yield what the scheduler's choice of nodes loses, as ``compare`` says it."""
-    if (finding := review.placed.finding()).lost:
-        yield Only(Medium.TERMINAL, list(finding.blocks()))
-        yield Only(~Medium.TERMINAL, list(review.placed.finding(is_view=True).blocks()))
+    has_fix = bool(review.fixes and any(problem.offered for problem in review.fixes.problems))
+    for medium, is_view in ((Medium.TERMINAL, False), (~Medium.TERMINAL, True)):
+        if (finding := review.placed.finding(is_view=is_view)).lost:
+            changes = [change for change in finding.changes if not (has_fix and change.is_referral)]
+            yield Only(medium, list(replace(finding, changes=changes).blocks()))
 
 
 def _more(count: int, noun: str) -> Hint:
@@ -237,22 +240,25 @@ def _remark(result: Result, found: Sequence[ReportedProblem]) -> str:
         if result.is_probable:
             return f"probably holds, as it did in {orders} of events, but there is no proof"
         return f"no violation in {orders} of events, which is too few to judge"
+    if later := [str(i) for i, each in enumerate(found, 1) if each.future_question is result.question]:
+        return f"only for the present gangs (see problem {later[0]})"
     if result.verdict is Verdict.HOLDS:
-        return "also for future gangs that need all their pods" if result.by_design else ""
+        return "also when more non-elastic gangs arrive" if result.by_design else ""
     return result.summary
 
 
 def _outlooks(review: Review, named: Collection[str]) -> Iterator[str]:
     """Yield what becomes of the pending gangs, unless the problems above have ``named`` all with that outlook."""
     pending = review.diagnoses
-    for alike in by_outlook(pending):
+    starving = (each.result for each in review.checks if each.result.question is Question.NEVER_STARTS)
+    may_starve = {name for each in starving if each.verdict is Verdict.VIOLATED for name in each.gangs}
+    lucky = [each.gang for each in pending if each.outlook is Outlook.WAIT and each.gang in may_starve]
+    for alike in by_outlook(each for each in pending if each.gang not in lucky):
         if any(diagnosis.gang not in named for diagnosis in alike):
             names = series([diagnosis.gang for diagnosis in alike], 2)
             yield f"{counted(len(alike), 'pending gang')} {outlook_in_words(alike[0], len(alike))} ({names})."
-    starving = (each.result for each in review.checks if each.result.question is Question.NEVER_STARTS)
-    may_starve = {name for each in starving if each.verdict is Verdict.VIOLATED for name in each.gangs}
-    if lucky := [e.gang for e in pending if e.outlook is Outlook.WAIT and e.gang in may_starve]:
-        yield f"However, whether {series(lucky, 3)} will start depends on the order in which the gangs are submitted."
+    if unnamed := [gang for gang in lucky if gang not in named]:
+        yield f"Whether {series(unnamed, 3)} will start depends on the order in which the gangs are submitted."
     yield from samples_in_words(review.samples)
     yield from _reported(review, pending)
 

@@ -81,12 +81,15 @@ def _place(reason: Reason) -> str:
 
 
 def _limit(reason: Reason, violation: Violation) -> str:
-    """Only a queue's own maximum is described here. The reason itself says whose any other limit is."""
+    """Describe a queue's own maximum, or its limit for a user or group. The reason itself describes any other."""
     details = reason.details
-    if reason.code not in _LIMITS[:2] or "quota" in details or not {"queue", "resource", "limit"} <= details.keys():
+    if reason.code not in _LIMITS or "quota" in details or not {"queue", "resource", "limit"} <= details.keys():
         return ""
     resource, limit = str(details["resource"]), int(details["limit"])
-    text = f"Queue {details['queue']} allows {with_unit(resource, limit)}"
+    owners = [f" for {kind} {details[kind]}" for kind in ("user", "group") if kind in details]
+    if reason.code is ReasonCode.USER_LIMIT and not owners:
+        return ""
+    text = f"Queue {details['queue']} allows {with_unit(resource, limit)}{''.join(owners)}"
     held = sum(each.resources.amount(resource) for each in violation.holdings.values())
     taken = limit - int(details.get("available", limit)) - held
     return (

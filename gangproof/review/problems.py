@@ -45,6 +45,8 @@ class ReportedProblem:
     """The run that leads to a deadlock."""
     is_loop: bool = False
     """Whether it is an eviction loop that violates no check. ``why`` then has the change that ends it."""
+    future_question: Question | None = None
+    """The check that holds for the present gangs, and is violated when more arrive."""
 
 
 @dataclass(slots=True)
@@ -235,7 +237,11 @@ def _of_cause(
         why = _cause({**reasons, own[0].gang: own[0].reason}, earlier)
     else:
         title, reason = _summary(reasons, violations) or title, next(iter(reasons.values()))
-        why = [] if len(reasons) == 1 and title.endswith(reason) else _cause(reasons, earlier)  # Ray's title has it
+        is_certain = question is not Question.BELOW_MINIMUM or any(
+            each.in_snapshot for each in violations if each.reasons.keys() & reasons.keys()
+        )
+        is_in_title = len(reasons) == 1 and title.endswith(reason)  # Ray's title has the reason
+        why = [] if is_in_title else _cause(reasons, earlier, is_certain=is_certain)
         loops = (each for each in violations if each.is_loop and each.reasons.keys() == reasons.keys())
         if (loop := next(loops, None)) and reason.code is ReasonCode.PREEMPTED:  # that reason repeats the title
             why = _evictions(loop)
@@ -269,7 +275,9 @@ def _cause(
     for number, each in enumerate(earlier, 1):
         if each.deadlock and each.deadlock.limit and is_same_quota(reason, next(iter(each.reasons.values()))):
             return [f"{'They lack' if others else 'It lacks'} the same quota as the gangs of problem {number}."]
-    return [as_example(gang, reason, is_certain=is_certain) if others else cause_sentence(reason)]
+    if others or (reason.has_gang_subject and not is_certain):
+        return [as_example(gang, reason, is_certain=is_certain)]
+    return [cause_sentence(reason)]
 
 
 def _blocked(diagnoses: Sequence[Diagnosis]) -> Iterator[ReportedProblem]:
@@ -300,11 +308,10 @@ def _failing(review: Review) -> Iterator[ReportedProblem]:
 
 
 def _in_future(review: Review) -> Iterator[ReportedProblem]:
-    for each in review.lasting:
-        if each.violations:
-            yield ReportedProblem(
-                f"The check '{each.question.title}' holds only for the present gangs", [f"{capitalised(each.summary)}."]
-            )
+    for number, each in enumerate(each for each in review.lasting if each.violations):
+        why = f"{capitalised(each.summary)}." + " A name with a + stands for a new gang." * (number == 0)
+        title = f"The check '{each.question.title}' holds only for the present gangs"
+        yield ReportedProblem(title, [why], future_question=each.question)
 
 
 def remedies(found: Sequence[ReportedProblem], fixes: Fixes | None, medium: Medium = Medium.TERMINAL) -> list[Remedy]:

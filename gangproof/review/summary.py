@@ -16,11 +16,13 @@ from gangproof.review.placing import Placed
 from gangproof.review.problems import open_questions
 from gangproof.runtime.english import capitalised, counted
 from model.results.verdict import Outcome
-from reference.cluster import EvictionRule
+from reference.cluster import EvictionRule, Reason, ReasonCode
+from reference.cluster.features import Feature
 from reference.dynamics.events import listed
 from reference.errors import series
 from reference.manifests import System
 from solver_placement import Status
+from solver_placement.answer import Phase
 
 _SYSTEMS = {System.YUNIKORN: "YuniKorn", System.KAI: "KAI"}
 
@@ -56,7 +58,7 @@ def verdict_rows(review: Review) -> Iterator[VerdictRow]:
 def _placement_rows(placed: Placed) -> Iterator[VerdictRow]:
     best = placed.shown_solution
     gangs, on_hold = counted(len(placed.cluster.applications), "gang"), len(placed.cluster.on_hold())
-    where = f" in {phase}" if (phase := _open_phase(placed)) else ""
+    where = f" in {phase.name}" if (phase := _open_phase(placed)) else ""
     is_weighted = any(app.weight != 1 for app in placed.cluster.applications)
 
     def detail(text: str, weight: int, launched: Mapping[str, int]) -> str:
@@ -98,10 +100,10 @@ def _placement_rows(placed: Placed) -> Iterator[VerdictRow]:
     yield VerdictRow(name, f"{len(best.placement.admitted):,} of {gangs}", more, doubt, "placements")
 
 
-def _open_phase(placed: Placed) -> str:
+def _open_phase(placed: Placed) -> Phase | None:
     """Return the objective in which the scheduler falls short, unless that is the admitted weight."""
     phase = placed.result.standing.open_phase if placed.result else None
-    return phase.name if phase and phase.name != "admission" else ""
+    return phase if phase and phase.name != "admission" else None
 
 
 def _launches(launched: Mapping[str, int]) -> str:
@@ -177,8 +179,15 @@ def placement_summary(review: Review) -> str:
     """Compare the scheduler with the best placement, and say what that placement is free to ignore."""
     loss = "" if review.placed.finding().lost else review.placed.loss_clause
     opening = f"{capitalised(loss)}." if loss else ""
-    sentences = (opening, _admission_summary(review), _admitted_without_room(review), review.placed.dropped_text)
+    sentences = (opening, _admission_summary(review), _admitted_without_room(review), *_dropped_rules(review))
     return " ".join(filter(None, sentences))
+
+
+def _dropped_rules(review: Review) -> Iterator[str]:
+    """Pods above a group's minimum do not change what is admitted. Reserved amounts may have a note of their own."""
+    has_note = any(caveat.subject == Feature.RESERVED.value for caveat in review.caveats)
+    skipped = ("elastic", "reserved") if has_note else ("elastic",)
+    return (rule.text for rule in review.placed.dropped_rules if rule.feature not in skipped)
 
 
 def _admission_summary(review: Review) -> str:
@@ -190,10 +199,12 @@ def _admission_summary(review: Review) -> str:
     who = "The scheduler" if review.is_own else policy_title(placed.policy)
     if placed.ray is not None:
         return launch_summary(placed.ray, who)
+    if _has_violation_in_other_order(review):
+        who = f"If it sees all gangs at once, {'the scheduler' if review.is_own else who}"
     text = f"{who} admits {len(placed.greedy.admitted):,} of {counted(len(placed.cluster.applications), 'gang')}"
     if placed.cluster.on_hold():
         text += " that are not on hold"
-    if any(each.rule is EvictionRule.PLACEHOLDER_TIMEOUT for each in placed.greedy.evictions):
+    if _has_timeouts(review):
         text += " after placeholder timeouts"
     elif not placed.proviso:
         text += " now"
@@ -204,12 +215,30 @@ def _admission_summary(review: Review) -> str:
         verdict += " without moving running pods"
     if not (placed.falls_short or placed.gap) and placed.proviso:
         return f"{text}, {verdict}, {placed.proviso}."
+    if placed.falls_short and placed.finding().lost:  # that follows, and says what a better placement starts
+        return f"{text}."
     if not placed.falls_short:
         return text + (". No better placement was found, but one may exist." if placed.gap else f", {verdict}.")
     better = f"{'the best' if placed.proven else 'a better'} placement admits {len(best.placement.admitted):,}"
     if len(best.placement.admitted) <= len(placed.greedy.admitted):
         better += _advantage(placed)
     return f"{text}. If queue order and fair shares are set aside, {better}."
+
+
+def _has_timeouts(review: Review) -> bool:
+    """Return whether placeholders time out before the scheduler's placement is complete."""
+    placed = review.placed
+    if any(each.rule is EvictionRule.PLACEHOLDER_TIMEOUT for each in placed.greedy.evictions):
+        return True
+    expired = (gang for gangs in placed.after_timeouts.values() for gang in gangs)
+    reasons = (Reason.of(placed.greedy.pending.get(gang, "")) for gang in expired)
+    return any(reason.code is ReasonCode.PLACEHOLDER_TIMEOUT for reason in reasons)
+
+
+def _has_violation_in_other_order(review: Review) -> bool:
+    """Return whether the gangs of the input violate a check only after certain steps."""
+    own = (check for check in review.checks if not check.is_drawn)
+    return any(each.steps and not each.in_snapshot for check in own for each in check.result.violations)
 
 
 def _admitted_without_room(review: Review) -> str:
@@ -226,5 +255,6 @@ def _advantage(placed: Placed) -> str:
     """Say why a placement is better, although it admits no more gangs."""
     if not placed.gap:
         return " on fewer nodes"
-    phase = _open_phase(placed) or "weight"
-    return f", with more work of {phase}" if phase.startswith("priority ") else f" and does better in {phase}"
+    if (phase := _open_phase(placed)) is None:
+        return " and does better in weight"
+    return f", with more work of {phase.name}" if phase.counts_weight else f" and does better in {phase.name}"

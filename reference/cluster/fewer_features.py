@@ -18,12 +18,16 @@ from reference.cluster.resources import NOTHING
 from reference.cluster.settings.kueue import QueueSpec
 from reference.cluster.status import roots, without_groups
 from reference.cluster.topology import TopologyConstraint
+from reference.errors import sample
 
 _CONSEQUENCES = {
     Feature.TOPOLOGY: "pods may be placed in different domains",
     Feature.ELASTIC: "only the minimum of each group is placed",
     Feature.MIN_MEMBERS: "the minima of the first groups are raised to reach it",
-    Feature.COMPOSITE: "the first sufficient groups become required, and their topology applies to the whole gang",
+    Feature.COMPOSITE: (
+        "if a gang needs only some of its groups, it gets the first ones that are listed. Each topology rule then "
+        "applies to all pods of the gang. Both can make a gang wait longer than it really would"
+    ),
     Feature.USER_LIMITS: "they may be exceeded (yunikorn-current enforces them)",
     Feature.NODE_TYPES: "only existing nodes are used",
     Feature.DEVICES: "a pod that asks for a share gets a whole device",
@@ -49,7 +53,19 @@ def reduce_to(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cl
     share of a device becomes a whole device.
     """
     lost = _lost(features(cluster), known)
-    return _without(cluster, lost), tuple(_note(feature, who) for feature in Feature if feature in lost)
+    notes = {feature: _note(feature, who) for feature in Feature if feature in lost}
+    if Feature.COMPOSITE in lost and (gangs := _with_composite_rules(cluster)):
+        notes[Feature.COMPOSITE] += f". This concerns {sample(gangs)}"
+    return _without(cluster, lost), tuple(notes.values())
+
+
+def _with_composite_rules(cluster: Cluster) -> list[str]:
+    """Return the gangs that change without composites. One that needs all its children and has no topology does not."""
+    return [
+        app.name
+        for app in cluster.applications
+        if any(composite.topology or composite.min_children < len(composite.children) for composite in app.composites)
+    ]
 
 
 def reduce_with_caveats(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cluster, tuple[Caveat, ...]]:
@@ -63,14 +79,7 @@ def reduce_with_caveats(cluster: Cluster, known: frozenset[Feature], who: str) -
     if Feature.POD_AFFINITY in lost and repelling_terms(cluster):
         users[Feature.POD_AFFINITY] = []
     if Feature.COMPOSITE in lost:
-        # Nothing is lost if a composite needs all its children and has no topology.
-        users[Feature.COMPOSITE] = [
-            app.name
-            for app in cluster.applications
-            if any(
-                composite.topology or composite.min_children < len(composite.children) for composite in app.composites
-            )
-        ]
+        users[Feature.COMPOSITE] = _with_composite_rules(cluster)
         if not users[Feature.COMPOSITE]:
             del users[Feature.COMPOSITE]
     caveats = (
@@ -152,7 +161,10 @@ def _note(feature: Feature, who: str) -> str:
     if feature is Feature.RESERVED:
         effect = "may let other queues use what a queue has reserved"
         if who == "volcano":
-            return f"Volcano {effect}, because it limits each of the other queues, but not their total"
+            return (
+                "Volcano may let several queues together use the guarantee of another queue, because it checks each "
+                "queue only on its own"
+            )
         return f"{who} {effect}" + ("" if "volcano" in who else " (such as by a lendingLimit)")
     return f"{who} does not support {feature.value}: {_CONSEQUENCES[feature]}"
 

@@ -111,9 +111,15 @@ def check_options(name: str, target: Target, options: Mapping[str, object], rese
         signature.bind(*arguments, **keywords, **options)
     except TypeError as error:
         how = "created" if is_class else "called with a cluster"
-        looks_like_score = "free" in signature.parameters
-        hint = "; to make a policy of a score, decorate it with @gangproof.by_score" if looks_like_score else ""
-        raise InputError(f"the policy {name} cannot be {how}: {error}{hint}", "") from None
+        rule = (
+            "gangproof passes no arguments to the constructor"
+            if is_class
+            else "A policy takes a Cluster as its only required argument, and returns {(gang, task_group, node): pods}"
+        )
+        advice = "Give the parameter a default, set it with --option NAME=VALUE, or write a wrapper"
+        if "free" in signature.parameters:
+            advice = "To make a policy of a score, decorate it with @gangproof.by_score"
+        raise InputError(f"the policy {name} cannot be {how}: {error}. {rule}. {advice}", "") from None
 
 
 def _takes_context(parameters: Mapping[str, inspect.Parameter], options: Mapping[str, object]) -> bool:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import pkgutil
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, override
 
 from gangproof.analysis.profiles.autoscaling import autoscaler_caveats
 from gangproof.analysis.profiles.profile import Profile
@@ -84,9 +84,22 @@ def releases_of(system: str) -> Releases | None:
     return releases
 
 
+class _StandIn(Release):
+    """A release of a system that has no model of its own, so that its version does not explain the model."""
+
+    @override
+    def sentence(self) -> str:
+        if self.running is None:
+            return f"Every version of {self.system} is modelled as {self.modelled}."
+        return super().sentence()
+
+
 def release_of(system: str, tag: str) -> Release | None:
     """Return the running and the modelled release of a system."""
-    releases = Releases(system, f"{STAND_INS[system]} (a stand-in)") if system in STAND_INS else releases_of(system)
+    if system in STAND_INS:
+        release = Releases(system, f"{STAND_INS[system]} (a stand-in)").describe(tag)
+        return _StandIn(release.system, release.running, release.modelled)
+    releases = releases_of(system)
     return releases.describe(tag) if releases else None
 
 

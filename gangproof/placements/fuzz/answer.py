@@ -4,7 +4,7 @@ import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from gangproof.output.document import Block, Code, Details, Headline, Hint, Labelled, Lines, Section, Table
+from gangproof.output.document import Block, Bullets, Code, Details, Headline, Hint, Labelled, Lines, Section, Table
 from gangproof.output.text import percent
 from gangproof.placements.fuzz.record import FuzzRecord
 from gangproof.placements.wording.amounts import amount_text
@@ -63,6 +63,7 @@ def fuzz_document(
     first, _, log = _headline(result).partition("\n")
     yield Lines([Headline(first), Code(log.rstrip("\n"))])
     if result.failure is None:
+        yield from _accepted(result)
         yield from _losses(result)
         yield from _notes(result)
         return
@@ -90,26 +91,37 @@ def _failure(result: FuzzRecord, failure: Trial) -> Iterator[Block]:
         )
 
 
+def _accepted(result: FuzzRecord) -> Iterator[Block]:
+    """Yield the faults that do not fail the test, because the policy declares them."""
+    faults = [
+        f"In {count:,} of the tests, it {_FAULTS.get(check, f'has the fault {check.value!r}')}."
+        for check, count in result.counted.items()
+        if check is not Check.NEEDLESS_EVICTION
+    ]
+    if faults:
+        opening = "The policy declares the following behaviour as intended, so that does not fail the test:"
+        yield Lines([opening, Bullets(faults)])
+
+
 def _losses(result: FuzzRecord) -> Iterator[Block]:
     """A terminal shows one cluster: that of the packing loss, unless the one with the worst gap was saved."""
     smallest = result.packing.witness if result.packing else None
+    witness = result.gap.witness if result.gap else None
+    gaps = [_gap_sentence(result.gap)] if result.gap else []
     if result.packing and result.packing.compared:
-        yield Lines([_packing_sentence(result.packing), _packing_witness_sentence(smallest) if smallest else ""])
+        yield Lines([_comparison_sentence(result.packing), Bullets([*_packing_sentences(result.packing), *gaps])])
+    else:
+        yield from gaps
     if smallest:
+        yield _packing_witness_sentence(smallest)
         placements = {result.policy: smallest.placement, "better packing": smallest.repacked}
         yield from cluster_tables(smallest.cluster)
         yield node_figure(smallest.cluster, placements)
         yield folded_nodes(placements)
-    if result.gap is None:
-        return
-    witness = result.gap.witness
     if witness and smallest and not result.file:
-        sentence = _gap_sentence(result.gap).removesuffix(".")
-        yield Hint(sentence, command="-o FILE shows and saves the worst cluster")
+        yield Hint(command="To see and save the cluster with the worst loss, add -o FILE")
         yield Details("The cluster with the worst gap", lambda: _worst_gap(witness))
-        return
-    yield _gap_sentence(result.gap)
-    if witness:
+    elif witness:
         yield from _worst_gap(witness)
         yield f"This cluster is saved in {result.file}." if result.file else ""
 
@@ -160,25 +172,26 @@ def _gap_sentence(gap: Gap) -> str:
         return f"The policy starts as much as the best possible placement in all {sample} that were compared."
     return (
         f"In {gap.suboptimal:,} of {sample}, more would start if the order of the gangs could change too. "
-        f"The policy starts {percent(gap.mean)} less than the best possible placement on average, and "
-        f"{percent(gap.worst)} less at worst."
+        f"Counting gangs by their weight, the policy starts {percent(gap.mean)} fewer than the best possible "
+        f"placement on average, and {percent(gap.worst)} fewer at worst."
     )
 
 
-def _packing_sentence(packing: Packing) -> str:
-    """Return how often better packing would start more, or other gangs."""
-    examined = (
+def _comparison_sentence(packing: Packing) -> str:
+    return (
         "To measure how well the policy packs, gangproof compared it with the best possible placement in "
         f"{packing.compared:,} of the clusters. A loss there is no violation."
     )
+
+
+def _packing_sentences(packing: Packing) -> Iterator[str]:
+    """Yield how often better packing would start more, or other gangs."""
     if not (packing.with_packing_loss or packing.with_passed_over):
-        return f"{examined} A better choice of nodes would not start more work in any of them."
+        yield "A better choice of nodes would not start more work in any of them."
+        return
     assumed = " That assumes that the policy takes gangs in order of submission." if packing.is_order_assumed else ""
-    return (
-        f"{examined} In {packing.with_packing_loss:,} of them, a better "
-        f"choice of nodes would start more work. In {packing.with_passed_over:,}, the policy passed over a gang that "
-        f"could have started.{assumed}"
-    )
+    yield f"In {packing.with_packing_loss:,} of them, a better choice of nodes would start more work."
+    yield f"In {packing.with_passed_over:,}, the policy passed over a gang that could have started.{assumed}"
 
 
 def _packing_witness_sentence(witness: PackingWitness) -> str:
@@ -203,14 +216,16 @@ def _notes(result: FuzzRecord) -> Iterator[str]:
     if result.declared_partial:
         clusters = counted(result.declared_partial, "cluster")
         yield f"In {clusters} the policy bound part of a gang and declared it as partial. That is not a violation."
+    evictions = []
     if result.evicting_calls:
-        yield f"The policy evicted pods in {result.evicting_calls:,} of {counted(result.calls, 'decision')}."
-    for check, count in result.counted.items():
-        inputs = f"In {count:,} of the tests,"
-        if check is Check.NEEDLESS_EVICTION:
-            yield f"{inputs} the policy evicted pods that were not in the way. That is not a violation."
-        else:
-            yield f"{inputs} the policy had a violation that it declares as accepted: {check.value}."
+        evictions.append(
+            f"The policy evicted pods in {result.evicting_calls:,} of {counted(result.calls, 'decision')}."
+        )
+    if needless := result.counted.get(Check.NEEDLESS_EVICTION):
+        evictions.append(
+            f"In {needless:,} of the tests, the policy evicted pods that were not in the way. That is not a violation."
+        )
+    yield " ".join(evictions)
     names = [f"{each.name.lower()} ({each.value})" for each in result.untested if each is not Feature.FLAVORS]
     if result.resources_only:
         yield (

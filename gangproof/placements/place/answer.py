@@ -87,7 +87,7 @@ def _default_objectives(result: PlaceRecord) -> Iterator[str]:
             f"so the gap is at most {percent(starts.gap)}."
         )
     elif starts.resource or has_weights:
-        yield f"It starts {amount(starts.value)}, and no placement starts more."
+        yield f"It starts gangs with {amount(starts.value)} in all, and no placement starts more."
     elif result.placement.pending:
         yield "No placement starts more gangs."
     nodes = next((phase for phase in result.phases if phase.name == "nodes"), None)

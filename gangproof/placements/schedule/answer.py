@@ -37,7 +37,12 @@ def schedule_document(result: ScheduleRecord, *, edition: object = None) -> Iter
     if result.policy == "volcano":
         yield from _fair_shares(result)
     yield from incomplete_gangs(result.snapshot, result.placement)
-    if result.placement.pending and not result.refusals:
+    if _blocking_each_other(result.placement.pending):
+        yield Hint(
+            command="To search for a fix, run `gangproof review` on this input",
+            python="To search for a fix, call `gangproof.review`",
+        )
+    elif result.placement.pending and not result.refusals:
         yield Hint(
             command="To see whether a better placement exists, run `gangproof compare` on this input",
             python="To see whether a better placement exists, call `gangproof.compare`",

@@ -13,11 +13,12 @@ from gangproof.placements.wording.placement import (
     unknown_text,
     validation_line,
 )
-from gangproof.runtime.english import counted
+from gangproof.runtime.english import capitalised, counted
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.amounts import resource_name
 from reference.errors import series
 from reference.simulation import Metrics
+from reference.simulation.caveats import DURATIONS
 from reference.simulation.jobs import JobState
 from reference.simulation.metrics import Times
 
@@ -41,7 +42,7 @@ def simulation_document(result: SimulationRecord, *, verbose: bool = False) -> I
     lost = [(job.name, f"{job.state.value}: {job.reason}") for job in jobs if job.state.is_over and job.reason]
     lost += [(job.name, job.why_unfinished) for job in jobs if not job.state.is_over]
     yield Table(("unfinished job", "why"), lost, may_be_cut=True)
-    yield caveat_list(result.caveats)
+    yield caveat_list([caveat for caveat in result.caveats if caveat.subject != DURATIONS])
     yield validation_line(result.has_unapplied_manifests)
     yield release_line(result.release)
 
@@ -73,6 +74,7 @@ def _outcome(result: SimulationRecord) -> Iterator[Block]:
     if result.skipped_rows:
         others.append(f"{counted(result.skipped_rows, 'row')} of the trace skipped")
     yield Headline(unknown_text(result.doubts) + head)
+    yield from (f"{capitalised(each.text)}." for each in result.caveats if each.subject == DURATIONS)
     if m.makespan is not None:
         yield f"The last job finished {span(m.makespan)} after the first arrived."
     if others:

@@ -32,6 +32,7 @@ from reference.errors import InputError, sample
 from reference.framework import Policy, get_policy
 from reference.framework.registry import is_external
 from reference.simulation import OnlineScheduler, Settings, Workload, make
+from reference.simulation.caveats import DURATIONS
 from reference.simulation.default_quota import needs_default_quota
 from reference.simulation.schedulers import simulated_features
 from reference.simulation.schedulers.baselines import BaselineScheduler
@@ -262,7 +263,7 @@ def _assumptions(start: SnapshotRun, policy: Policy, given: SettingsFile) -> Ite
             "the input has no durations, so each job runs for a random time with a mean of "
             f"{given.generator.duration_ms // 1000} s"
         )
-        yield Caveat("durations", f"{text} (the setting generator.duration_ms)")
+        yield Caveat(DURATIONS, f"{text} (the setting generator.duration_ms)")
     if start.held:
         yield Caveat("on hold", f"these gangs are on hold, and are not counted as jobs: {sample(list(start.held), 3)}")
     if start.staying:

@@ -1,6 +1,6 @@
 """The drawn workloads in words: what breaks the configuration and what mends it, or what the test has covered."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -24,7 +24,7 @@ from gangproof.review.draws.results import (
     TriedSetting,
     Waits,
 )
-from gangproof.runtime.english import counted
+from gangproof.runtime.english import capitalised, counted
 from gangproof.runtime.files import write_text
 from reference.errors import one_line, series
 
@@ -59,9 +59,9 @@ def _violated(breaking: Breaking) -> str:
     if breaking.timeout_seconds is not None:
         flaw += f" (the {breaking.timeout_name}, {_duration(breaking.timeout_seconds)})"
     count = len(breaking.gangs)
-    example = (
-        f"these {count} gangs show it, although each starts when it is alone" if count > 1 else "this gang shows it"
-    )
+    example = "this gang shows it"
+    if count > 1:
+        example = f"these {count} gangs show it when they are submitted together. Each starts when it is alone"
     return f"VIOLATED: under this configuration, {flaw}. gangproof tried random workloads, and {example}."
 
 
@@ -132,14 +132,14 @@ def setting_sentence(setting: TriedSetting) -> Block:
         result += f" For {setting.undecided:,} more, gangproof cannot tell whether the flaw remains."
     effects = [result]
     if setting.waits:
-        effects.append(f"{_played_work(setting.waits)} that started without the setting still starts.")
-        effects.append(f"{_change_of_wait(setting.waits)}.")
+        still_starts = f"{_played_work(setting.waits)} that started without the setting still starts."
+        effects.append(f"{still_starts} {_change_of_wait(setting.waits)}.")
     if setting.prices:
         effects.append(f"Price: {', and '.join(setting.prices)}.")
     effects += [f"Caution: {caution}" for caution in setting.cautions]
     is_probable = setting.is_sure and not setting.undecided
     label = "This setting probably removes the flaw" if is_probable else "This setting may remove the flaw"
-    return Lines([Labelled(label, one_line(f"{_changes(setting)}.")), Bullets(list(map(one_line, effects)))])
+    return Lines([*_changes(label, setting.changes), Bullets(list(map(one_line, effects)))])
 
 
 def _played_work(waits: Waits) -> str:
@@ -151,9 +151,9 @@ def _played_work(waits: Waits) -> str:
 def _change_of_wait(waits: Waits) -> str:
     condition = f"If each job runs for {_duration(waits.job_seconds)}"
     if waits.after == waits.before:
-        return f"{condition}, the mean wait stays at {_duration(waits.before)}"
+        return f"{condition}, the mean wait of that work stays at {_duration(waits.before)}"
     verb = "rises" if waits.after > waits.before else "falls"
-    return f"{condition}, the mean wait {verb} from {_duration(waits.before)} to {_duration(waits.after)}"
+    return f"{condition}, the mean wait of that work {verb} from {_duration(waits.before)} to {_duration(waits.after)}"
 
 
 def write_setting(setting: TriedSetting, directory: Path, name: str) -> None:
@@ -162,8 +162,12 @@ def write_setting(setting: TriedSetting, directory: Path, name: str) -> None:
     write_text(directory / name, "\n".join(lines) + "\n")
 
 
-def _changes(setting: TriedSetting) -> str:
-    return ", and ".join(setting.changes)
+def _changes(label: str, changes: Sequence[str]) -> Iterator[Block]:
+    if len(changes) == 1:
+        yield Labelled(label, one_line(f"{changes[0]}."))
+        return
+    yield Labelled(label, "make all of these changes." if changes[2:] else "make both of these changes.")
+    yield from (one_line(f"({number}) {capitalised(change)}.") for number, change in enumerate(changes, 1))
 
 
 def _refutation(setting: TriedSetting) -> Block:
@@ -188,7 +192,8 @@ def _refusal_blocks(draws: Draws) -> Iterator[Block]:
     yield one_line(
         f"{'There is also a separate flaw. ' if draws.breaking else ''}"
         f"No ordinary pod starts in {series(draws.refused_requests, _LISTED)}, because there is no quota for a pod "
-        f"that requests {resources}. The pods that gangproof tried leave that request out."
+        f"that requests {resources}. To test the rest, gangproof used pods without such a request."
+        + ("" if draws.admitting_setting else " If your pods have one, add a quota for it.")
     )
     if setting := draws.admitting_setting:
         yield setting_sentence(setting)

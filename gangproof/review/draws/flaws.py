@@ -62,7 +62,7 @@ _QUESTIONS: Final = {
 _TEXTS: Final = {
     Flaw.DEADLOCK: "gangs can deadlock forever",
     Flaw.LOOP: "gangs can evict each other in a loop",
-    Flaw.NEVER_STARTS: "a gang can be left waiting, even after all other jobs have finished",
+    Flaw.NEVER_STARTS: "a gang can be left waiting forever",
     Flaw.DEADLOCK_UNTIL_TIMEOUT: "gangs can deadlock until a timeout passes",
     Flaw.WAIT_UNTIL_TIMEOUT: "a gang can be left waiting until a timeout passes",
     Flaw.BELOW_MINIMUM: "a gang can run below its minimum",

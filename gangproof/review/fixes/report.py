@@ -56,7 +56,7 @@ def _durability(fix: Fix) -> Iterator[str]:
     elif fix.lasting.verdict is Verdict.VIOLATED:
         yield f"The problem can return: {fix.lasting.summary}."
     else:
-        yield "gangproof cannot tell whether the problem returns when more gangs arrive."
+        yield "gangproof cannot tell whether this is enough when more gangs arrive."
 
 
 def _harms(fix: Fix) -> Iterator[str]:
@@ -65,7 +65,7 @@ def _harms(fix: Fix) -> Iterator[str]:
         for gang, harm in fix.harms:
             by_harm.setdefault(harm, []).append(gang)
         how = ", and ".join(f"{series(gangs, 3)} {harm.value}" for harm, gangs in by_harm.items())
-        yield f"This leaves {counted(len(fix.loses), 'gang')} worse off: {how or series(fix.loses, 3)}."
+        yield f"Drawback: {how or f'the change leaves {series(fix.loses, 3)} worse off'}."
     if fix.deleted_pods:
         yield f"The change deletes {counted(fix.deleted_pods, 'running pod')}."
     for question, _, after in fix.verdicts:
@@ -98,12 +98,12 @@ def _effects(fix: Fix) -> Iterator[str]:
     checks, gangs = list(_better_verdicts(fix)), list(_helped_gangs(fix))
     summary = checks or gangs[:1] or ["the change resolves the problem"]
     is_harmless = not (fix.loses or fix.worsens or fix.at_risk or fix.undecided or fix.orders_tried)
-    sentences = [f"{basis}: {', and '.join(summary)}."]
+    sentence = f"{basis}: {', and '.join(summary)}"
     if fix.may_time_out and any(
         each is Question.NEVER_STARTS and new is Verdict.HOLDS for each, _, new in fix.verdicts
     ):
-        sentences.append("The checks assume that running work ends before a waiting gang times out.")
-    yield " ".join([*sentences, *["No gang is worse off."] * is_harmless])
+        sentence += ", as long as running work ends before a waiting gang times out"
+    yield f"{sentence}." + " No gang is worse off." * is_harmless
     if others := gangs if checks else gangs[1:]:
         yield " ".join(f"{sentence}." for sentence in others)
 

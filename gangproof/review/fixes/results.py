@@ -28,7 +28,7 @@ class Harm(enum.Enum):
     OVERTAKEN = "can then be overtaken by another gang"
     WAITS = "must then wait for other work to end"
     UNSURE = "may then not start"
-    TIMES_OUT = "can then time out if other work does not end in time"
+    TIMES_OUT = "may then have to wait for other work, and time out meanwhile"
     BLOCKED = "would then be blocked, or wait for a timeout"
     IN_VIOLATION = "can then be hit by the violation of a check"
 

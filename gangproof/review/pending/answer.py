@@ -125,7 +125,8 @@ def _summary(report: PendingRecord, size: _Size) -> Iterator[Block]:
     yield Headline(_headline(report))
     for own in by_outlook(report.pending):
         yield Lines([f"{counted(len(own), 'gang')} {outlook_in_words(own[0], len(own))}:", *_items(own, size)])
-    if report.policy == RAY and report.starting:  # the user has not named the tasks, and may not know of them
+    # The user has not named Ray's tasks, and may not know of them.
+    if report.starting and (report.policy == RAY or not report.pending):
         yield f"Can start: {sample(list(report.starting))}."
     if reported := report.last_reported:
         items = [f"{gang}: {message}" for gang, message in reported[:_SHOWN]]

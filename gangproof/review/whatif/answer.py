@@ -72,7 +72,8 @@ def _answers(result: WhatIfRecord, verbose: bool) -> Iterator[Block]:
         else:
             opening = list(_pending(own, pending, explained))
             explained += [] if verbose or pending.starts_in_likeliest_order else [pending]
-        yield paragraphs([*opening, *_consequences(own, verbose)])
+        yield paragraphs([*opening, *_consequences(own)])
+        yield paragraphs(_by_moves(own[0], verbose))
         yield from plan_details(own[0].advised_plan, with_commands=verbose)
     if rest := [each for own in groups[len(shown) :] for each in own]:
         waiting = sum(not each.starts for each in rest)
@@ -106,7 +107,8 @@ def _old_losses(result: WhatIfRecord, verbose: bool) -> Iterator[str]:
     if names := result.lost_anyway:
         yield (
             "One risk exists with or without the change. To make room for other work, the scheduler can evict pods of "
-            f"{series(names, len(names) if verbose else _SHOWN)}, and nothing creates those pods again."
+            f"{series(names, len(names) if verbose else _SHOWN)}, and nothing creates those pods again. "
+            "To examine that risk, run gangproof review on the same input."
         )
 
 
@@ -173,7 +175,7 @@ def _cause(reason: Reason, explained: Sequence[Diagnosis]) -> str:
     return cause_sentence(reason)
 
 
-def _consequences(alike: Sequence[GangAnswer], verbose: bool) -> Iterator[str | Hint]:
+def _consequences(alike: Sequence[GangAnswer]) -> Iterator[str]:
     answer, is_one = alike[0], not alike[1:]
     lost = Counter[tuple[str, int]]()
     for victim in (victim for each in alike for victim in each.evicts):
@@ -183,18 +185,19 @@ def _consequences(alike: Sequence[GangAnswer], verbose: bool) -> Iterator[str | 
         yield f"{'It evicts' if is_one else 'They evict'} {series(victims, _LISTED) or 'nobody'}."
     if needed := answer.waits_for:
         names = list(needed.workloads)
-        doubt = (
-            " The end of other work may be enough too."
-            if needed.is_minimal
-            else " The time ran out, so fewer may be enough."
-        )
-        yield f"It starts once {series(names, _LISTED)} {'has' if len(names) == 1 else 'have'} finished.{doubt}"
+        finished = f"{series(names, _LISTED)} {'has' if len(names) == 1 else 'have'} finished"
+        doubt = "" if needed.is_minimal else " The time ran out, so fewer may be enough."
+        yield f"For example, it starts once {finished}.{doubt}"
         if answer.why_no_time:
             yield f"gangproof cannot estimate when, because {answer.why_no_time}."
     if answer.start_time:
         yield _start(answer.start_time)
+
+
+def _by_moves(answer: GangAnswer, verbose: bool) -> Iterator[str | Hint]:
     if (plan := answer.advised_plan) and (plan.has_room or plan.obstacle):
-        yield plan_text(plan)
+        opening = f"To make room now, move {counted(len(plan.moves), 'running pod')}. " if plan.turns else ""
+        yield opening + plan_text(plan)
         if plan.commands and not verbose:
             yield Hint(command="To get the commands, add --verbose")
     elif answer.moves:

@@ -111,4 +111,7 @@ def refuse_existing(source: Documents, manifests: Sequence[Field]) -> None:
     for manifest in (each for root in manifests for each in objects_in(root)):
         for each in objects_like(source, manifest, "default"):
             if each.kind not in _APPLIED_AGAIN:
-                raise manifest.invalid(f"{each.kind} {each.display_name} already exists: rename it, or use --patch")
+                raise manifest.invalid(
+                    f"{each.kind} {each.display_name} already exists. Submit only new objects, or use --patch to "
+                    "change an existing one"
+                )

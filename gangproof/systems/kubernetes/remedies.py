@@ -51,7 +51,8 @@ class KubernetesRemedies(Remedies):
     def _disruption_modes(self) -> Iterator[Setting]:
         for each, spec in self._groups({gang.name for gang in self.scope.with_rivals}):
             mode: object = "PodGroup" if text_at(each.field, "apiVersion").endswith("v1alpha2") else {"all": {}}
-            yield self._changed(each, "with disruptionMode all", Risk.WORKLOAD, assign(spec, "disruptionMode", mode))
+            what = "with disruptionMode all, so that a preemption evicts all of its pods or none"
+            yield self._changed(each, what, Risk.WORKLOAD, assign(spec, "disruptionMode", mode))
 
     def _gang_policies(self) -> Iterator[Setting]:
         for gang in self.scope.gangs:

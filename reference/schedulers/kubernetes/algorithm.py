@@ -203,7 +203,7 @@ class Algorithm:
         missing = ""
         if self.options.edition is Edition.CURRENT:
             if placement_feasible(group.least, remaining, scheduled) is Code.UNSCHEDULABLE:
-                return Result(Code.UNSCHEDULABLE, reason=_too_few(group.least, remaining, scheduled))
+                return Result(Code.UNSCHEDULABLE, reason=_too_few(group.least, remaining, scheduled, lacks_pods=True))
         status = Code.WAIT
         for pod in group.pods:
             info = self.find(pod, nodes)
@@ -271,6 +271,8 @@ class Algorithm:
         return self.snapshot.by_name.get(name)
 
 
-def _too_few(least: int, remaining: int, scheduled: int) -> Reason:
-    text = f"minCount ({least}) cannot be satisfied: {scheduled} scheduled, {remaining} remaining"
+def _too_few(least: int, remaining: int, scheduled: int, *, lacks_pods: bool = False) -> Reason:
+    text = f"the scheduler cannot place enough pods to reach the minCount of {least}"
+    if lacks_pods:
+        text = f"its minCount is {least}, but the scheduler has only {scheduled + remaining} of its pods"
     return Reason(text, ReasonCode.SHORT_OF_PODS, needed=least, available=scheduled + remaining)

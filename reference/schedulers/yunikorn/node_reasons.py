@@ -66,7 +66,7 @@ class NodeReasons:
             else:
                 survey.with_room.append(table.nodes[i])
         for name, amounts in survey.too_little.items():
-            survey.refusals[f"not enough {resource_name(name, table.system)}"] = len(amounts)
+            survey.refusals[f"insufficient {resource_name(name, table.system)}"] = len(amounts)
         self.surveys[resources, constraints] = survey
         return survey
 

@@ -99,7 +99,7 @@ class NodeTable:
         if reason is not None:
             return reason
         short = self.states[i].short_of(resources)
-        return None if short is None else f"not enough {short}"
+        return None if short is None else f"insufficient {short}"
 
     # --- all nodes ---
 

@@ -176,7 +176,7 @@ def whole(text: str, what: str, least: int = 0) -> int:
         refuse_grouped_digits(text, what)
         if number is None and re.fullmatch(r"[0-9]*[.,][0-9]+", text):
             raise Ambiguous(f"{what} needs whole numbers; columns such as gpus and duration_s take fractions", text)
-        raise Unreadable(f"{what} is not a whole number, {least} or more", text)
+        raise Unreadable(f"{what} is not a whole number of {least} or more", text)
     return number
 
 

@@ -61,7 +61,7 @@ def _names_in_table(report: ComparisonRecord) -> Iterator[str]:
     """Explain the rows whose names are not in the input."""
     policies = {run.policy for run in report.runs.values()}
     if "yunikorn-current" in policies:
-        yield "yunikorn-current is today's YuniKorn."
+        yield "yunikorn-current is gangproof's model of YuniKorn."
     elif DESIGN_POLICY in policies:
         yield "For today's YuniKorn, use the policy yunikorn-current."
     if report.comparison.policies[0].stranding and not (report.is_of_slurm or "moves" in report.objectives):

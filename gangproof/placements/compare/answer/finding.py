@@ -39,6 +39,8 @@ class Recommendation(NamedTuple):
     """The parts of ``text``, if it is a setting with its effect on this input."""
     needs_own_code: bool = False
     """Whether it only says that no setting is known."""
+    is_referral: bool = False
+    """Whether it has no change to advise, and refers the reader to another command."""
 
 
 @dataclass(slots=True)

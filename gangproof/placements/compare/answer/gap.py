@@ -98,15 +98,20 @@ def doubt_text(result: PolicyResult) -> str:
 
 def tie_loss_text(result: PolicyResult) -> str:
     """Describe the worst outcome of the policy's random ties, if it has a larger gap."""
+    worst = worst_tie_text(result)
+    return worst and f"The scheduler breaks ties between nodes at random. {worst}"
+
+
+def worst_tie_text(result: PolicyResult) -> str:
+    """Like `tie_loss_text`, without saying where the outcomes come from."""
     ties = result.ties
     if not (ties and result.worst_gap > result.gap and (phase := ties.worst.open_phase)):
         return ""
     lost = [name for name in result.placement.admitted if name not in ties.placement.admitted]
-    text = f"If the scheduler breaks ties between nodes differently, it can fall {percent(phase.gap)} short"
-    text += " of the optimum" if phase.name == "admission" else f" of the optimum in {phase_noun(phase.name)}"
-    text += f", and leave {series(lost, 3)} pending" if lost else ""
     tried = "all possible outcomes" if ties.is_complete else counted(ties.runs, "run")
-    return f"{text}. That is the worst of {tried}."
+    text = f"In the worst of {tried}, the scheduler falls {percent(phase.gap)} short"
+    text += " of the optimum" if phase.name == "admission" else f" of the optimum in {phase_noun(phase.name)}"
+    return f"{text}, and leaves {series(lost, 3)} pending." if lost else f"{text}."
 
 
 def untried_ties_text(result: PolicyResult) -> str:

@@ -8,7 +8,7 @@ from gangproof.runtime.english import counted
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.errors import series
 
-MOVE_COLUMNS: Final = ("pod to evict", "from", "likely to")
+MOVE_COLUMNS: Final = ("pod to evict", "from", "likely new node")
 _MAX_NAMES: Final = 2
 HOW_TO_RUN: Final = "Paste this block as a whole. After a failed step or Ctrl-C, it stops and uncordons the nodes."
 

@@ -11,6 +11,7 @@ from gangproof.placements.compare.answer.gap import (
     preference_losses,
     tie_loss_text,
     untried_ties_text,
+    worst_tie_text,
 )
 from gangproof.placements.compare.answer.regrets import amount_in_phase
 from gangproof.placements.compare.dropped_rules import DroppedRule
@@ -27,6 +28,8 @@ class Note(NamedTuple):
 
     text: str
     brief: str
+    core: str = ""
+    """The part of ``text`` that an answer may have instead of the whole."""
 
 
 def notes(compared: Compared, said: str, *, is_view: bool = False) -> list[Note]:
@@ -34,8 +37,9 @@ def notes(compared: Compared, said: str, *, is_view: bool = False) -> list[Note]
     found = [Note(rule.text, f"Every row ignores or simplifies {_subject(rule)}.") for rule in compared.dropped_rules]
     for result in compared.comparison.policies:
         prefix = f"{result.name}: " if len(compared.comparison.policies) > 1 else ""
-        own = (note for note in _of_policy(Subject(compared, result, is_view=is_view)) if note.text not in said)
-        found += [Note(prefix + note.text, prefix + note.brief) for note in own]
+        own = _of_policy(Subject(compared, result, is_view=is_view))
+        news = (note for note in own if (note.core or note.text) not in said)
+        found += [Note(prefix + note.text, prefix + note.brief) for note in news]
     return found
 
 
@@ -50,7 +54,8 @@ def _of_policy(subject: Subject) -> Iterator[Note]:
         gangs = list(result.doubts)
         yield Note(doubt_text(result), f"It is unknown whether {series(gangs, 1)} {verb(gangs, 'start')} now.")
     if text := tie_loss_text(result):
-        yield Note(text, f"Random ties between nodes can raise the gap to {percent(result.worst_gap)}.")
+        brief = f"Random ties between nodes can raise the gap to {percent(result.worst_gap)}."
+        yield Note(text, brief, core=worst_tie_text(result))
     elif text := untried_ties_text(result):
         yield Note(text, "The scheduler breaks ties between nodes at random, and not every outcome was tried.")
     names = series(preference.objectives[-1] for preference in result.preferences)

@@ -7,15 +7,18 @@ the waiting ones. Only if there is no such loss does it turn to the next measure
 from collections.abc import Iterator
 from typing import Final
 
+from gangproof.inputs.about import policy_title
+from gangproof.inputs.placement_settings import PREFIX, settings_to_try
+from gangproof.inputs.setups import CONFIG
 from gangproof.placements.compare.answer.finding import Finding, Recommendation, Subject, verb
 from gangproof.placements.compare.answer.gap import (
     doubt_text,
     extra_nodes_text,
     preference_losses,
-    tie_loss_text,
     timeout_text,
+    worst_tie_text,
 )
-from gangproof.placements.compare.answer.losses import held_back_text, loss_range, nothing_placed_hint
+from gangproof.placements.compare.answer.losses import loss_range, nothing_placed_hint
 from gangproof.placements.compare.answer.regrets import (
     amount_in_phase,
     could_start_text,
@@ -23,21 +26,22 @@ from gangproof.placements.compare.answer.regrets import (
     is_plain_refusal,
     regret_text,
 )
-from gangproof.placements.compare.answer.settings import setting_change
+from gangproof.placements.compare.answer.settings import policy_option, setting_change
 from gangproof.placements.compare.answer.stranded import deficit_text, requeue_text, stranded_finding
 from gangproof.placements.compare.record import Compared
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.placements.wording.reasons import stays_pending
 from gangproof.runtime.english import counted
-from reference.cluster import ReasonCode
+from reference.cluster import Reason, ReasonCode
 from reference.errors import series
 from reference.framework.registry import is_external
 from solver_placement.comparison.held_back import LIMITS, NO_ROOM, cause_of
-from solver_placement.comparison.losses import Losses, PackingLoss
+from solver_placement.comparison.losses import HeldBack, Losses, PackingLoss
 from solver_placement.comparison.results import PolicyResult
 
 MAX_EXPLAINED_POLICIES: Final = 3
 _EXPLAIN_PENDING: Final = "Run `gangproof explain-pending` on the same input to see what would let a gang start."
+_REVIEW: Final = "To search for a fix, run `gangproof review` on the same input."
 _AVOID_THE_CACHE: Final = (
     "Give each kind of pod a role of its own (volcano.sh/task-spec), or turn off Volcano's predicate error cache."
 )
@@ -59,9 +63,10 @@ def worth_an_answer(compared: Compared) -> list[PolicyResult]:
 
 def answer(subject: Subject) -> Finding:
     """Return the answer for one policy."""
+    found = _of_placement(subject)
     if timeouts := timeout_text(subject.result):
-        return Finding([timeouts, "The rest of this answer is about the time after that."]) + _of_placement(subject)
-    return _of_placement(subject)
+        found.lost.append(timeouts)
+    return found
 
 
 def _of_placement(subject: Subject) -> Finding:
@@ -83,12 +88,10 @@ def _of_placement(subject: Subject) -> Finding:
         return _by_rules(subject, losses)
     if result.standing.falls_short:
         return _against_optimum(subject, losses)
-    if tie_loss := tie_loss_text(result):
-        lost = (
-            f"That depends on chance, because {result.name} breaks ties between nodes at random. Nothing is lost if "
-            f"they are broken {subject.tie_rule}."
-        )
-        return Finding([lost], [tie_loss])
+    if worst := worst_tie_text(result):
+        why = f"{policy_title(result.name)} chooses at random among nodes that it rates equally."
+        shown = f"Nothing is lost in the run that decides such ties {subject.tie_rule}."
+        return Finding(["That depends on chance.", worst], [why, shown], list(_setting_against_ties(subject)))
     if result.is_cut_short:
         return Finding(
             [
@@ -142,7 +145,7 @@ def _by_packing(subject: Subject, losses: Losses) -> Finding:
         if not packing.value:
             lost.append(
                 f"{names} {'are' if len(others) > 1 else 'is'} passed over. {'Each' if len(others) > 1 else 'It'} "
-                "stays pending, although there is a way to start it ahead of the gangs that come later."
+                "stays pending, although it could have started when its turn came."
             )
         elif not subject.brief:
             lost.append(f"{names} could also start, ahead of the gangs that come later.")
@@ -150,7 +153,9 @@ def _by_packing(subject: Subject, losses: Losses) -> Finding:
     if not (why or subject.result.stranding):
         why = [subject.reason((*packing.gangs, *losses.passed_over)[0])]
     changes = list(_setting(subject, losses))
-    if not (changes or subject.result.stranding):
+    if changes and not subject.result.stranding:
+        changes = _setting_or_hint(subject, losses)
+    elif not subject.result.stranding:
         has_cards = any(decision.may_need_other_cards for decision in losses.decisions.values())
         choice = "cards or nodes" if has_cards else "nodes"
         changes = [
@@ -166,7 +171,7 @@ def _first_decision(subject: Subject, losses: Losses) -> list[str]:
     for gang, decision in losses.decisions.items():
         is_refused = is_plain_refusal(decision) and gang in subject.result.placement.pending
         if is_refused and not subject.brief:
-            return [subject.reason(gang), could_start_text(decision, gang)]
+            return [could_start_text(decision, gang), f"After that, {subject.reason(gang)}"]
         return [decision_text(decision, gang)]
     return []
 
@@ -174,13 +179,29 @@ def _first_decision(subject: Subject, losses: Losses) -> list[str]:
 def _by_rules(subject: Subject, losses: Losses) -> Finding:
     usable = losses.held_back_loss
     assert usable
-    gangs = f"{subject.names(usable.gangs)}, which could use {amount_text(usable.resource, usable.value)}"
+    pending = f"{subject.names(usable.gangs)} {verb(usable.gangs, 'stay')} pending, although the nodes have room"
     first = next(held for held in losses.held_back if held.gang == usable.gangs[0])
     return Finding(
-        [f"A scheduling rule holds back {gangs}. {_no_packing_loss(losses)}."],
-        [stays_pending(first.gang, held_back_text(first))],
-        _setting_or_hint(subject, losses),
+        [f"{amount_text(usable.resource, usable.value)}. {pending}."],
+        [_why_held_back(subject, first)],
+        _setting_or_hint(subject, losses, _REVIEW if _lacks_quota_of_pending_gangs(first) else _EXPLAIN_PENDING),
     )
+
+
+def _lacks_quota_of_pending_gangs(held: HeldBack) -> bool:
+    return bool(held.holders) and held.rule == ReasonCode.QUOTA_HELD.value
+
+
+def _why_held_back(subject: Subject, held: HeldBack) -> str:
+    if not _lacks_quota_of_pending_gangs(held):
+        return stays_pending(held.gang, held.reason)
+    reason = Reason.of(subject.result.placement.pending[held.gang])
+    quota = f"quota in queue {reason.details['queue']}" if "queue" in reason.details else "quota"
+    holders = f"{subject.names(held.holders)} {verb(held.holders, 'hold')}"
+    text = f"{held.gang} needs {quota} that {holders} without being able to start."
+    if reason.code is ReasonCode.PLACEHOLDER_TIMEOUT:
+        return f"{text} That lasts until {held.gang} reaches its placeholder timeout."
+    return text
 
 
 def _against_optimum(subject: Subject, losses: Losses) -> Finding:
@@ -220,11 +241,15 @@ def _without_lost_gangs(subject: Subject, losses: Losses) -> Finding:
     found = Finding([_verdict(subject, losses, is_qualified=bool(smaller_losses))])
     if waiting:
         found.lost.append(f"{series(waiting, 1 if waiting[2:] else 2)} still {verb(waiting, 'wait')}.")
-        held = next((held for held in losses.held_back if held.gang == waiting[0]), None)
-        if held:
-            found.why.append(stays_pending(held.gang, held_back_text(held)))
+        held = {held.gang: held for held in losses.held_back}
+        first, *others = waiting
+        if first in held:
+            found.why.append(_why_held_back(subject, held[first]))
         else:
-            found.why += [*_why_it_waits(subject, waiting[0]), *_hidden_limit(subject, waiting[0])]
+            found.why += [*_why_it_waits(subject, first), *_hidden_limit(subject, first)]
+        if len(others) == 1 and not subject.brief:  # both gangs were named
+            (second,) = others
+            found.why.append(_why_held_back(subject, held[second]) if second in held else subject.reason(second))
         found.changes += _setting_or_hint(subject, losses)
     found.changes[:0] = _moves_of_optimum(subject)
     found.lost += smaller_losses
@@ -283,7 +308,7 @@ def _verdict(subject: Subject, losses: Losses, *, is_qualified: bool) -> str:
     ties = "" if result.all_ties_tried else f", if ties between nodes are broken {subject.tie_rule}"
     if result.placement.pending:
         return f"Nothing compared with the best possible placement{ties}."
-    return f"All gangs start{ties}." if is_qualified else f"Nothing. {result.name} reaches the optimum{ties}."
+    return f"No work. All gangs start{ties}." if is_qualified else f"Nothing. {result.name} reaches the optimum{ties}."
 
 
 def _setting(subject: Subject, losses: Losses) -> Iterator[Recommendation]:
@@ -292,11 +317,24 @@ def _setting(subject: Subject, losses: Losses) -> Iterator[Recommendation]:
         yield change
 
 
-def _setting_or_hint(subject: Subject, losses: Losses) -> list[Recommendation]:
+def _setting_or_hint(subject: Subject, losses: Losses, hint: str = _EXPLAIN_PENDING) -> list[Recommendation]:
     changes = list(_setting(subject, losses))
     if subject.compared.is_of_table or any(change.option for change in changes):
         return changes
-    return [Recommendation(" ".join([*(change.text for change in changes), _EXPLAIN_PENDING]))]
+    return [Recommendation(" ".join([*(change.text for change in changes), hint]), is_referral=True)]
+
+
+def _setting_against_ties(subject: Subject) -> Iterator[Recommendation]:
+    """Offer the weakest packing setting as a thing to try. A row with options of its own may have one already."""
+    name = subject.result.name
+    if name != subject.compared.runs[name].policy:
+        return
+    settings = (each for each in settings_to_try(subject.cluster, name) if each.cluster != subject.cluster)
+    if setting := next(settings, None):
+        yield Recommendation(
+            f"It may help to {setting.text}. gangproof has not tried that.",
+            policy_option(f"{name}:{CONFIG}={PREFIX}{setting.name}"),
+        )
 
 
 def _no_packing_loss(losses: Losses) -> str:

@@ -30,7 +30,8 @@ def replay_change(subject: Subject, replay: PodReplay) -> Recommendation | None:
             sentences.append("The simulation assumes that the pods' volumes allow other nodes.")
         sentences += _tie_sentences(subject, setting)
         return Recommendation(
-            " ".join(sentences) + ("" if subject.brief else _untried(subject, replay.untried)), _option(setting.policy)
+            " ".join(sentences) + ("" if subject.brief else _untried(subject, replay.untried)),
+            policy_option(setting.policy),
         )
     if schedulers := _other_schedulers(subject):
         return Recommendation(
@@ -74,7 +75,8 @@ def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Re
     if (best := trials.best) is None:
         if trials.tried:
             return Recommendation(
-                f"gangproof tried {counted(len(trials.tried), 'scheduler setting')}, and none helps.{untried}"
+                f"gangproof tried {counted(len(trials.tried), 'scheduler setting')} for choosing other nodes, and none "
+                f"helps.{untried}"
             )
         if trials.untried:
             return Recommendation(f"There was no time to try a scheduler setting. Raise {subject.time_limit}.")
@@ -99,10 +101,10 @@ def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Re
     if stated == best.policy:
         return Recommendation(f"{condition} the same setting {effect}")
     if stated and subject.brief:
-        return Recommendation(f"{condition} the setting below (see --verbose) {effect}", _option(best.policy))
+        return Recommendation(f"{condition} the setting below (see --verbose) {effect}", policy_option(best.policy))
     instruction = f"{capitalised(best.text)}."
     text = f"{instruction} {condition} that setting {effect}"
-    return Recommendation(text, _option(best.policy), Setting(instruction, condition, effect))
+    return Recommendation(text, policy_option(best.policy), Setting(instruction, condition, effect))
 
 
 def _harms(subject: Subject, setting: HelpfulSetting) -> Iterator[str]:
@@ -129,5 +131,6 @@ def _untried(subject: Subject, settings: Sequence[str]) -> str:
     return f" Raise {subject.time_limit} to try {counted(len(settings), 'more setting')}." if settings else ""
 
 
-def _option(policy: str) -> str:
+def policy_option(policy: str) -> str:
+    """Return the option that runs a policy, quoted for a shell."""
     return shlex.join(["--policy", policy])

@@ -15,6 +15,7 @@ from gangproof.placements.compare.rows import amount_started
 from gangproof.placements.wording.amounts import amount_text, resource_noun
 from gangproof.runtime.english import counted
 from reference.cluster import Cluster, Placement
+from reference.errors import series
 from solver_placement.answer import Phase, Solution
 from solver_placement.comparison.baseline import ObjectiveGap
 from solver_placement.comparison.requeues import moves_by_job
@@ -96,7 +97,7 @@ def _policy_gap(result: PolicyResult, counts_nodes: bool, admitted: str) -> str:
             Phase(last.name, "minimise", last.value, last.bound) for last in result.shown_gaps[len(phases) :]
         )
     notes = [f"worst {percent(result.worst_gap)}"] if result.worst_gap > result.gap else []
-    notes += ["timeout"] if result.after_timeouts else []
+    notes += ["after a timeout"] if result.after_timeouts else []
     notes += ["uncertain"] if result.doubts else []
     return _gap_cell(phases, admitted) + (f" ({', '.join(notes)})" if notes else "")
 
@@ -119,7 +120,9 @@ def _gap_cell(phases: Iterable[Phase], admitted: str) -> str:
 
 def _counted_in(phase: Phase, admitted: str) -> str:
     """``admitted`` is what the objective ``admission`` counts on this input."""
-    return admitted if phase.name == "admission" else phase_noun(phase.name)
+    if phase.name == "admission":
+        return admitted
+    return f"{admitted} of {phase.name}" if phase.counts_weight else phase_noun(phase.name)
 
 
 def optimum_remark(report: ComparisonRecord, *, is_view: bool = False) -> str:
@@ -155,9 +158,9 @@ def _other_gangs_remark(report: ComparisonRecord) -> str:
         return f"The best placement starts other gangs than {name}, because it ignores their order and fair shares."
     phase = first.standing.open_phase
     aim = "weight" if phase is None or phase.name == "admission" else phase_noun(phase.name).partition(" ")[0]
-    return (
-        f"The best placement does not start more gangs than {name}. It chooses other gangs, which do better in {aim}."
-    )
+    gained = series([gang for gang in best.admitted if gang not in first.placement.admitted], 2) or "nothing"
+    dropped = series([gang for gang in first.placement.admitted if gang not in best.admitted], 2)
+    return f"The best placement starts {gained} instead of {dropped}, and so does better in {aim}."
 
 
 def loss_table(report: ComparisonRecord) -> Table:

@@ -35,7 +35,7 @@ def topology_awareness(kueue: KueueObjects) -> Iterator[Setting]:
         return
     shown = f"{plural('ResourceFlavor', len(flavors))} {sample([each.name for each in flavors])}"
     topology = f"Topology {known}" if known else f"a new Topology {_BY_HOST}"
-    text = f"turn on topology-aware scheduling in {shown}, with {topology}, which cannot be undone"
+    text = f"turn on topology-aware scheduling in {shown} with {topology} (you cannot turn it off again in that flavor)"
     new = () if known else (kueue.manifest("Topology", _BY_HOST, spec=spec),)
     added, steps = tuple(map(scope.source.addition, new)), tuple(create(ApplyPhase.CREATE, each) for each in new)
     yield one_of(SettingChange(text, Risk.SCHEDULER, tuple(edits), added, steps))

@@ -170,7 +170,8 @@ class YuniKornRemedies(Remedies):
                 continue
             of = f"of queue {queue.name}"
             for limit in field.list_of("limits"):
-                who = ", ".join(each.string() for key in ("users", "groups") for each in limit.list_of(key))
+                owners = ((kind, each.string()) for kind in ("user", "group") for each in limit.list_of(f"{kind}s"))
+                who = ", ".join(f"any {kind} (*)" if name == "*" else name for kind, name in owners)
                 yield from scope.all_raised(f"the limit for {who} {of}", section(limit, "maxresources"))
                 yield from self._more_applications(f"for {who} {of}", limit)
             for each in self._more_applications(of, field):

@@ -192,11 +192,11 @@ class Proportion(Plugin):
                 continue
             if used + needed > attr.real_capability[name]:
                 return attr.over_capability(queue, name, needed, used, 0, total)
-            uses = f", uses {rounded(name, used)}," if used else ""
+            uses = f" uses {rounded(name, used)}," if used else ""
             under = "by Volcano's rounding, just under " if used + needed <= deserved else ""
             return Reason(
-                f"queue {queue.name} deserves{',' if under else ''} {under}{quantity(name, deserved)}{uses} "
-                f"and this job needs {rounded(name, needed)}",
+                f"queue {queue.name} deserves{',' if under else ''} {under}{quantity(name, deserved)} "
+                f"as its weighted share of the cluster,{uses} and this job needs {rounded(name, needed)}",
                 ReasonCode.FAIR_SHARE,
                 queue=queue.name,
                 resource=name,

@@ -125,7 +125,7 @@ REASONS = {
     "half reserved, nodes": (
         cluster((2000, 1000), tree(leaf("root.a")), FIVE), {},
         ("the placeholder timeout passes with 3 of 5 pods reserved; "
-         "0 of 2 nodes can take a pod of 'g0': 2 not enough vcore")),
+         "0 of 2 nodes can take a pod of 'g0': 2 insufficient vcore")),
     "half reserved, quota": (
         cluster((99000,), tree(leaf("root.a"), leaf("root.b"), quota=8000),
                 gang("y", "root.b", 5, unit=1000), gang("x", "root.a", 5, unit=1000, submitted=1)),
@@ -143,7 +143,7 @@ REASONS = {
         "queue root runs 1 gang, and its maxapplications is 1"),
     "no node": (
         cluster((999, 900), tree(leaf("root.a")), FIVE), {},
-        "0 of 2 nodes can take a pod of 'g0': 2 not enough vcore"),
+        "0 of 2 nodes can take a pod of 'g0': 2 insufficient vcore"),
     "waits in line": (
         cluster((999,), tree(leaf("root.a")), replace(FIVE, name="w"), gang("x", "root.a", 1, submitted=1)),
         {"strict": True}, "waits behind w in queue root.a (fifo)"),
@@ -155,7 +155,7 @@ REASONS = {
                 Node("n0", units(1), {"zone": "a"}, schedulable=False), Node("n1", units(0), {"zone": "a"}),
                 Node("n2", units(1), {"zone": "b"}), Node("n3", units(1)))), {},
         "0 of 4 nodes can take a pod of 'g0': "
-        "2 nodeSelector zone=a does not match, 1 cordoned, 1 not enough vcore"),
+        "2 nodeSelector zone=a does not match, 1 cordoned, 1 insufficient vcore"),
 }  # fmt: skip
 
 
