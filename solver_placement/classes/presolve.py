@@ -144,7 +144,7 @@ def _why_no_node(group: TaskGroup, kinds: Sequence[NodeKind], system: str) -> st
     why: Counter[str] = Counter()
     for kind in kinds:
         short = (
-            f"{resource_name(r, system)}: needs {show(r, asked)}, too little free"
+            f"less than {show(r, asked)} {resource_name(r, system)} is free"
             for r, asked in group.pod_resource.items()
             if (free := kind.free.get(r, 0)) is not None and free < asked
         )

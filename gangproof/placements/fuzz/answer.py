@@ -226,14 +226,18 @@ def _notes(result: FuzzRecord) -> Iterator[str]:
             f"In {needless:,} of the tests, the policy evicted pods that were not in the way. That is not a violation."
         )
     yield " ".join(evictions)
-    names = [f"{each.name.lower()} ({each.value})" for each in result.untested if each is not Feature.FLAVORS]
+    untested = [each for each in result.untested if each is not Feature.FLAVORS]
     if result.resources_only:
         yield (
             "The test covers only resources. It leaves out quotas and other limits of queues, selectors, "
             "affinities, taints, "
             "cordons, limits on pods per node, priorities, partly placed gangs, and all optional features."
         )
-    elif names and not result.exhaustive:
+    elif untested and not result.exhaustive and not is_external(result.policy):
+        rules = series([each.value for each in untested], len(untested))
+        yield f"The test leaves out the rules that {result.policy} does not support: {rules}."
+    elif untested and not result.exhaustive:
+        names = [f"{each.name.lower()} ({each.value})" for each in untested]
         yield (
             "The test leaves out the optional rules that the policy does not list in its option `features`: "
             f"{', '.join(names)}."

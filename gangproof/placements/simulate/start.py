@@ -196,7 +196,7 @@ def _from_snapshot(
     if not snapshot.jobs and not workload.jobs and read.trace is None:
         others = [*snapshot.held, *(f"{name} never ends" for name in snapshot.staying)]
         what = f"no gang that can start and finish ({sample(others, 3)})" if others else "no gang"
-        raise InputError(what, "batch work in the cluster, or a trace", where="trace")
+        raise InputError(f"there is nothing to simulate, because the input has {what}. Add batch jobs, or a trace", "")
     return snapshot
 
 

@@ -125,9 +125,10 @@ def _summary(report: PendingRecord, size: _Size) -> Iterator[Block]:
     yield Headline(_headline(report))
     for own in by_outlook(report.pending):
         yield Lines([f"{counted(len(own), 'gang')} {outlook_in_words(own[0], len(own))}:", *_items(own, size)])
-    # The user has not named Ray's tasks, and may not know of them.
-    if report.starting and (report.policy == RAY or not report.pending):
+    if report.policy == RAY and report.starting:  # the user has not named the tasks, and may not know of them
         yield f"Can start: {sample(list(report.starting))}."
+    elif report.starting and not report.pending:
+        yield f"The {'gangs are' if report.starting[1:] else 'gang is'} {series(report.starting, _SHOWN)}."
     if reported := report.last_reported:
         items = [f"{gang}: {message}" for gang, message in reported[:_SHOWN]]
         items += [f"also {sample([gang for gang, _ in reported[_SHOWN:]])}"] if reported[_SHOWN:] else []

@@ -145,7 +145,7 @@ def test_a_shortage_has_its_resource_and_amounts(job, expected):
 def test_all_policies_get_a_headline_each_setting_and_one_table():
     result = gp.compare(BADLY_PACKED, "all", nodes="2:gpu=8,cpu=96")
     lines = printed(result).splitlines()
-    assert len(lines) <= 40
+    assert len(lines) <= 35
     assert "8 GPUs" in lines[0]
     assert sum(line.startswith("---") for line in lines) == 1
     text = words(result)

@@ -67,7 +67,7 @@ def test_the_same_placement_has_the_same_gap(monkeypatch):
     # The policy is behind in the higher priority, so both rows are about that.
     gangs = [gang("spread", 2, 1, priority=1), gang("high", 1, 8, priority=1), gang("low", 1, 6), gang("late", 1, 6)]
     rows = placement_table(gp.compare(cluster_of(2, *gangs), "kubernetes", witness=False, regrets=False)).rows
-    assert [row[-1].partition(" in ")[2] for row in rows] == ["priority 1", "priority 1"]
+    assert [row[-1].partition(" in ")[2] for row in rows] == ["gangs of priority 1"] * 2
 
 
 @pytest.mark.parametrize("command", [gp.compare, gp.schedule])

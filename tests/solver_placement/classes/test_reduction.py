@@ -106,9 +106,8 @@ def test_an_overcommitted_queue_still_admits_what_does_not_use_the_type() -> Non
         (gang("a", 3, Resources(vcore=3)), "the nodes have room for only 2 of the 3 pods of g"),
         (
             gang("a", 1, Resources(vcore=6)),
-            "no node can take a pod of g: node is cordoned (1 of 4 nodes); "
-            "taint spot=yes:NoSchedule is not tolerated (1 of 4 nodes); "
-            "vcore: needs 0.006, too little free (2 of 4 nodes)",
+            "no node can take a pod of g: less than 0.006 vcore is free (2 of 4 nodes); "
+            "node is cordoned (1 of 4 nodes); taint spot=yes:NoSchedule is not tolerated (1 of 4 nodes)",
         ),
         (gang("a", 1, Resources(vcore=1), weight=0), "weight 0: admitting it is worth nothing"),
         (gang("a", 1, Resources(vcore=1), queue="root.full"), "queue root.full allows 0 applications"),

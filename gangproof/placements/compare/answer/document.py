@@ -57,15 +57,18 @@ def comparison_document(
         yield from (new_pods(report, policy) for policy in report.comparison.policies)
 
 
-def _names_in_table(report: ComparisonRecord) -> Iterator[str]:
-    """Explain the rows whose names are not in the input."""
+def _legend(report: ComparisonRecord, *, is_brief: bool) -> Iterator[str]:
+    """Explain the columns, and the rows whose names are not in the input. Many policies leave room for less."""
     policies = {run.policy for run in report.runs.values()}
+    yield "" if is_brief else _COLUMNS
+    yield WEIGHT if has_weights(report) else ""
     if "yunikorn-current" in policies:
-        yield "yunikorn-current is gangproof's model of YuniKorn."
+        yield "" if is_brief else "yunikorn-current is gangproof's model of YuniKorn."
     elif DESIGN_POLICY in policies:
         yield "For today's YuniKorn, use the policy yunikorn-current."
     if report.comparison.policies[0].stranding and not (report.is_of_slurm or "moves" in report.objectives):
         yield "The gap leaves out the gain from moving (evicting) pods."
+    yield _heuristics_text(report)
 
 
 def _heuristics_text(report: ComparisonRecord) -> str:
@@ -122,7 +125,8 @@ def _screen(
     said = [sentence for _, finding in answers for sentence in finding.lost + finding.why]
     first = report.comparison.policies[0]
     is_doubt_said = bool(first.doubts) and doubt_text(first) in said
-    if policies > 1 and is_doubt_said and len(answers[0][0]) == policies:  # there is nothing else to say about them
+    is_all_in_doubt = is_doubt_said and len(answers) == 1 and all(each.doubts for each in report.comparison.policies)
+    if policies > 1 and is_all_in_doubt:  # there is nothing else to say about them
         yield Headline(one_line(f"UNKNOWN: every result below is uncertain. {doubt_text(first)}"))
         answers = []
     elif policies > 1:
@@ -136,9 +140,10 @@ def _screen(
         if is_view and not picture:
             picture = picture_of_loss(report, results[0], finding.decision)
             yield from picture
-    legend = [_COLUMNS, WEIGHT if has_weights(report) else "", *_names_in_table(report), _heuristics_text(report)]
-    yield " ".join(filter(None, legend))
-    yield with_equal_rows_merged(placement_table(report), policies)
+    table = placement_table(report)
+    merged = with_equal_rows_merged(table, policies)
+    yield " ".join(filter(None, _legend(report, is_brief=merged is not None)))
+    yield merged or table
     footnotes = [optimum_remark(report, is_view=is_view)]
     footnotes += [note.brief if brief_notes else note.text for note in notes(report, " ".join(said), is_view=is_view)]
     cause = next(iter(first.doubts.values())) if is_doubt_said else ""

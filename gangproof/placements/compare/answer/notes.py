@@ -92,8 +92,10 @@ def _unproved(subject: Subject) -> Iterator[Note]:
 
 def shown_caveats(report: ComparisonRecord) -> list[Caveat]:
     """Return the caveats that no note repeats. Those that can change an answer come first."""
-    dropped = set(map(_subject, report.dropped_rules))
-    return doubts_first([caveat for caveat in report.caveats if caveat.subject not in dropped])
+    skipped = set(map(_subject, report.dropped_rules))
+    if report.is_of_table and report.snapshot.settings.kueue is None:
+        skipped.add("kueue-manager-config")  # a table configures no scheduler, so every row has its defaults
+    return doubts_first([caveat for caveat in report.caveats if caveat.subject not in skipped])
 
 
 def caveat_paragraphs(caveats: Sequence[Caveat], limit: int | None) -> list[str]:

@@ -4,7 +4,12 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from gangproof.placements.compare.answer.finding import Finding, Recommendation, Subject, verb
-from gangproof.placements.compare.answer.questions import MAX_EXPLAINED_POLICIES, answer, worth_an_answer
+from gangproof.placements.compare.answer.questions import (
+    MAX_EXPLAINED_POLICIES,
+    answer,
+    is_loss_in_doubt,
+    worth_an_answer,
+)
 from gangproof.placements.compare.record import Compared
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.runtime.english import counted
@@ -12,6 +17,7 @@ from reference.errors import series
 from solver_placement.comparison.results import PolicyResult
 
 _MAX_NAMES: Final = 3
+_UNCERTAIN: Final = 7, "give", "an uncertain result, because it is unknown whether some gangs start"
 _MAX_CHANGES: Final = 6
 """With running pods, each policy may have steps and a setting of its own."""
 
@@ -23,7 +29,8 @@ def headline(compared: Compared) -> str:
     is_varied = len(amounts) > _MAX_NAMES
     names: dict[tuple[int, str, str], list[str]] = {}
     for result in results:
-        names.setdefault(_outcome(result, is_varied=is_varied), []).append(result.name)
+        is_in_doubt = is_loss_in_doubt(compared, result) and not result.refusals
+        names.setdefault(_UNCERTAIN if is_in_doubt else _outcome(result, is_varied=is_varied), []).append(result.name)
     sentences: list[str] = []
     for (_, plural, rest), alike in sorted(names.items(), key=lambda item: item[0][0]):
         who = series(alike, _MAX_NAMES)
@@ -63,7 +70,7 @@ def _outcome(result: PolicyResult, *, is_varied: bool) -> tuple[int, str, str]:
     if result.worst_gap > result.gap:
         return 6, "fall", "short of the optimum if random ties between nodes go badly"
     if result.doubts:
-        return 7, "give", "an uncertain result, because it is unknown whether some gangs start"
+        return _UNCERTAIN
     is_open = losses is None or losses.may_have_loss or result.gap or result.is_cut_short
     if is_open or not result.all_ties_tried:
         return 7, "show", "no loss, but that is not proved"

@@ -69,6 +69,13 @@ def answer(subject: Subject) -> Finding:
     return found
 
 
+def is_loss_in_doubt(compared: Compared, result: PolicyResult) -> bool:
+    """Return whether the input says too little about a gang that the choice of nodes keeps out."""
+    lost = (*result.losses.packing.gangs, *result.losses.passed_over) if result.losses else ()
+    stranded = result.stranding.gangs if result.stranding else ()
+    return any(gang in result.doubts and gang in compared.doubts for gang in (*lost, *stranded))
+
+
 def _of_placement(subject: Subject) -> Finding:
     result = subject.result
     if (losses := result.losses) is None:
@@ -78,11 +85,9 @@ def _of_placement(subject: Subject) -> Finding:
     found = stranded_finding(subject, result.stranding) if result.stranding else Finding()
     if losses.has_loss:
         found += _by_own_fault(subject, losses) or _by_packing(subject, losses)
-    doubts = {gang: doubt for gang, doubt in result.doubts.items() if gang in subject.compared.doubts}
-    waiting = (*losses.packing.gangs, *losses.passed_over, *(result.stranding.gangs if result.stranding else ()))
-    if found.lost and doubts.keys().isdisjoint(waiting):
+    if found.lost and not is_loss_in_doubt(subject.compared, result):
         return found
-    if doubts:
+    if result.doubts.keys() & subject.compared.doubts.keys():
         return Finding(["That is unknown, because gangproof could not use all of the input."], [doubt_text(result)])
     if losses.held_back_loss and losses.held_back_loss.value:
         return _by_rules(subject, losses)

@@ -68,16 +68,16 @@ def placement_table(report: ComparisonRecord) -> Table:
     return Table(["policy", *["weight"] * has_weights(report), "starts", "gangs", "nodes", "gap"], rows)
 
 
-def with_equal_rows_merged(plain: Table, policies: int) -> Table:
+def with_equal_rows_merged(plain: Table, policies: int) -> Table | None:
     """If many policies have the same figures, give those once. The names then come last, where they can wrap."""
     names: dict[tuple[object, ...], list[str]] = {}
     for name, *figures in plain.rows[:policies]:
         names.setdefault(tuple(figures), []).append(str(name))
     if policies < _MANY_POLICIES or 2 * len(names) > policies:
-        return plain
+        return None
     rows = [[*figures, ", ".join(alike)] for figures, alike in names.items()]
     rows += ([*figures, name] for name, *figures in plain.rows[policies:])
-    return Table([*plain.head[1:], "policies"], rows)
+    return Table([*plain.head[1:-1], "gap to optimal", "policies"], rows)
 
 
 def optima(report: ComparisonRecord) -> Iterator[tuple[str, PolicyResult, Solution]]:
