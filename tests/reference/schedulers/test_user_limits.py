@@ -44,7 +44,7 @@ def pending(asked: Cluster) -> dict[str, str]:
 @pytest.mark.parametrize(
     ("root", "leaf", "users", "says"),
     [
-        ([], [Limit(("*",), (), ONE)], [ANN, BOB, ANN], "limit of user ann in queue root.a: that user"),
+        ([], [Limit(("*",), (), ONE)], [ANN, BOB, ANN], "limit of user ann in queue root.a: the user"),
         ([], [Limit(("ann",), (), units(2)), Limit(("*",), (), ONE)], [ANN, ANN, BOB, BOB], "user bob"),
         ([Limit(("ann",), applications=1)], [], [BOB, BOB, ANN, ANN], "ann has reached maxapplications 1"),
         ([], [Limit((), ("ops", "ml"), ONE)], [ANN, EVE, BOB], "group ops"),

@@ -128,7 +128,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
     text = capsys.readouterr().out
     assert "launches 1 node and terminates 0" in text
     assert "1 x {GPU: 1}" in text
-    assert "g:STRICT_PACK" in text
+    assert "gang g (STRICT_PACK)" in text
     assert max(map(len, text.splitlines())) <= 80
 
 

@@ -155,7 +155,7 @@ REASONS = {
                 Node("n0", units(1), {"zone": "a"}, schedulable=False), Node("n1", units(0), {"zone": "a"}),
                 Node("n2", units(1), {"zone": "b"}), Node("n3", units(1)))), {},
         "0 of 4 nodes can take a pod of 'g0': "
-        "2 nodeSelector zone=a does not match, 1 cordoned, 1 insufficient vcore"),
+        "2 nodeSelector zone=a does not match, 1 insufficient vcore, 1 cordoned"),
 }  # fmt: skip
 
 
