@@ -32,7 +32,7 @@ from gangproof.review.draws.answer import coverage_blocks, draws_headline, setti
 from gangproof.review.effects import doubt_list, effect_list, is_about_answer, paragraphs
 from gangproof.review.fixes.report import fix_lines, fix_sentences
 from gangproof.review.loops import loops_clause
-from gangproof.review.messages import release_sentence
+from gangproof.review.messages import is_in_reason, release_sentence
 from gangproof.review.problems import ReportedProblem, is_drawn, open_questions, remedies
 from gangproof.review.problems import problems as problems_of
 from gangproof.review.record import ReviewRecord
@@ -211,6 +211,7 @@ def _other_fixes(review: Review, found: Sequence[ReportedProblem], verbose: bool
 def _verdicts(review: Review, found: Sequence[ReportedProblem], explained: Collection[str]) -> Iterator[Block]:
     """Yield the table of checks, and the findings of lint. The cause of each ``explained`` gang stands above."""
     rows = []
+    reason_doubts = {each.gang: each.reason_doubt for each in review.diagnoses}
     first_with_doubt: dict[Hashable, str] = {}
     for check in review.checks:
         remark, doubt = _remark(check.result, found), check.result.doubt
@@ -219,7 +220,7 @@ def _verdicts(review: Review, found: Sequence[ReportedProblem], explained: Colle
             first = first_with_doubt.setdefault((kind_of(doubt), gang), check.title)
             if first != check.title:
                 remark = f"as for '{first}'"
-            elif gang in explained and doubt.details["subject"] == CONTRADICTION:
+            elif gang in explained and (doubt.details["subject"] == CONTRADICTION or doubt == reason_doubts.get(gang)):
                 remark = f"see {gang} above"
         rows.append((check.title, Status(check.word.upper()), one_line(remark)))
     rows += [(result.question.title, Status("NOT CHECKED"), one_line(result.summary)) for result in review.not_checked]
@@ -274,9 +275,10 @@ def _reported(review: Review, pending: Sequence[Diagnosis]) -> Iterator[str]:
 
 def _notes(review: Review, count: int, explained: Collection[str]) -> Iterator[str | Hint]:
     """With a ``count`` of 0, the details follow and have them all."""
+    shown = [gang for gang in review.diagnoses if gang.gang in explained]
 
     def is_news(caveat: Caveat) -> bool:
-        is_said = caveat.code in PROBLEM_CAVEATS or (caveat.subject == CONTRADICTION and caveat.gang in explained)
+        is_said = caveat.code in PROBLEM_CAVEATS or any(is_in_reason(caveat, gang) for gang in shown)
         return not is_said and caveat.text not in review.cautions and is_about_answer(caveat)
 
     caveats = list(filter(is_news, review.caveats))

@@ -137,7 +137,7 @@ def open_questions(review: Review, found: Sequence[ReportedProblem]) -> list[Rep
     unknown = [each for each in review.diagnoses if each.outlook is Outlook.UNKNOWN and each.gang not in covered]
     for own in by_outlook(unknown):
         reasons = {each.gang: each.reason for each in own}
-        why = [*_cause(reasons), f"Will waiting help? {own[0].advice}"]
+        why = [*_cause(reasons), f"Will waiting help? {own[0].advice_after_reason}"]
         questions.append(
             ReportedProblem(f"{listed(reasons)} {outlook_in_words(own[0], len(own))}", why, tuple(reasons))
         )

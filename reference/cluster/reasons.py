@@ -215,6 +215,8 @@ class CaveatCode(enum.Enum):
     RELEASE_BLOCKS = "release blocks"
     RELEASE_UNCOMPARED = "release uncompared"
     """The scheduler is newer than the releases that were compared with the model, and may have mended any flaw."""
+    RELEASE_UNNAMED = "release unnamed"
+    """It tells the user how to name the release, because an answer depends on that."""
     SEPARATE_JOBS = "separate Jobs"
     """The gang is a Job of a JobSet, and may finish while another of its Jobs waits."""
     SERVICES = "Services"

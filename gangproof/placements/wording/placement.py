@@ -12,7 +12,7 @@ from gangproof.placements.wording.reasons import in_cell
 from gangproof.runtime.english import counted
 from reference.cluster import PODS, Caveat, Cluster, Eviction, EvictionRule, Placement, RunningPod
 from reference.cluster.progress import PartlyPlaced, below_minimum, partly_placed
-from reference.cluster.reasons import Effect
+from reference.cluster.reasons import CaveatCode, Effect
 from reference.errors import one_line, sample
 
 
@@ -139,8 +139,12 @@ def unknown_text(doubts: Mapping[str, str]) -> str:
 
 
 def doubts_first(caveats: Sequence[Caveat]) -> list[Caveat]:
-    """Put last the caveats that only name a default, or that change no answer."""
-    return sorted(caveats, key=lambda each: each.effects in (Effect.NONE, Effect.ASSUMES))
+    """Put last the caveats that only name a default, or that change no answer and remove no doubt."""
+
+    def is_minor(caveat: Caveat) -> bool:
+        return caveat.effects in (Effect.NONE, Effect.ASSUMES) and caveat.code is not CaveatCode.RELEASE_UNNAMED
+
+    return sorted(caveats, key=is_minor)
 
 
 VALIDATION_KEY: Final = Key(

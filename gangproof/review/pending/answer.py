@@ -6,7 +6,6 @@ from typing import Final, NamedTuple
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.holders import in_words
-from gangproof.analysis.support import CONTRADICTION
 from gangproof.inputs.about import policy_title
 from gangproof.inputs.loading import RAY
 from gangproof.output.answer import first_that_fits
@@ -28,7 +27,7 @@ from gangproof.placements.wording.placement import caveat_list, validation_line
 from gangproof.placements.wording.reasons import about, cause_sentence
 from gangproof.review.causes import by_outlook, cause_key, outlook_in_words, samples_in_words
 from gangproof.review.loops import loop_paragraphs, loops_clause
-from gangproof.review.messages import evidence, release_sentence
+from gangproof.review.messages import evidence, is_in_reason, release_sentence
 from gangproof.review.pending.record import PendingRecord
 from gangproof.runtime.english import counted
 from reference.cluster import ReasonCode
@@ -84,11 +83,9 @@ def _of_size(report: PendingRecord, size: _Size, verbose: bool) -> Iterator[Bloc
             + ", ".join(f"{count} x {name}" for name, count in report.to_launch)
             + "."
         )
-    # A contradiction is the reason of its gang, which the answer about one gang has just stated.
-    stated = {(CONTRADICTION, gang.gang) for gang in report.pending} if len(report.pending) == 1 else set()
-    yield caveat_list(
-        [caveat for caveat in report.caveats if (caveat.subject, caveat.gang) not in stated], size.caveats
-    )
+    stated = report.pending if len(report.pending) == 1 else ()  # of several gangs, some may show no reason
+    news = [caveat for caveat in report.caveats if not any(is_in_reason(caveat, gang) for gang in stated)]
+    yield caveat_list(news, size.caveats)
 
 
 def _tables(report: PendingRecord) -> Iterator[Block]:

@@ -11,6 +11,7 @@ from gangproof.analysis.profiles.releases import Difference, Prediction, Release
 from gangproof.systems.kueue.retries import behind_other_cohorts, behind_other_pods
 from reference.cluster import Application, Caveat, Cluster
 from reference.cluster.flavor_quota import quota_tree
+from reference.cluster.reasons import CaveatCode, Effect
 from reference.cluster.settings.kueue import KueueSettings, PreemptionPolicy
 from reference.framework.scores import HOSTNAME
 from reference.manifests.core.release_table import (
@@ -160,9 +161,12 @@ _OF_THE_MODELLED_RELEASE: Final = (
 
 
 _NEWEST: Final = COMPARED["kueue"][-1]
-_HOW_TO_NAME: Final = (
-    "The input shows no version of Kueue. To name yours, use a snapshot, or add a ConfigMap named kueue-version with "
-    "the labels app.kubernetes.io/name: kueue and app.kubernetes.io/version"
+_NO_VERSION: Final = "The input shows no version of Kueue"
+_HOW_TO_NAME: Final = Caveat.of(
+    CaveatCode.RELEASE_UNNAMED,
+    "to name your version of Kueue, use a snapshot, or add a ConfigMap named kueue-version with the labels "
+    "app.kubernetes.io/name: kueue and app.kubernetes.io/version",
+    effects=Effect.NONE,
 )
 
 
@@ -187,7 +191,7 @@ def _decided_otherwise_by_newest(now: Prediction) -> Iterator[Caveat]:
     for name in sorted(modelled ^ newest):
         effect = ReleaseEffect.ADMITS if name in newest else ReleaseEffect.BLOCKS
         starts, waits = (_NEWEST, RELEASES.modelled) if name in newest else (RELEASES.modelled, _NEWEST)
-        yield effect.caveat(f"{name} starts now under Kueue {starts}, but not under {waits}. {_HOW_TO_NAME}", name)
+        yield effect.caveat(f"{name} starts now under Kueue {starts}, but not under {waits}. {_NO_VERSION}", name)
 
 
 class _KueueReleases(Releases):
@@ -206,11 +210,13 @@ class _KueueReleases(Releases):
         for each in _OF_THE_MODELLED_RELEASE:
             text = f"{each.sentence(self.title, version_of(self.modelled))} ({each.source})"
             yield from (each.effect.caveat(text, app.name) for app in each.gangs(prediction))
-        yield from _decided_otherwise_by_newest(prediction)
+        of_newest = list(_decided_otherwise_by_newest(prediction))
         modelled = self.differences_of(KUEUE_IF_UNKNOWN)
         for later in (each for each in self.differences_of(version_of(_NEWEST)) if each not in modelled):
-            text = f"Kueue {_NEWEST} {later.text} ({later.source}). {_HOW_TO_NAME}"
-            yield from (later.effect.caveat(text, name) for name in later.gang_names(prediction))
+            text = f"Kueue {_NEWEST} {later.text} ({later.source}). {_NO_VERSION}"
+            of_newest += (later.effect.caveat(text, name) for name in later.gang_names(prediction))
+        if of_newest:
+            yield from (*of_newest, _HOW_TO_NAME)
 
 
 RELEASES: Final[Releases] = _KueueReleases(

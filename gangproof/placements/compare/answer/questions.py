@@ -150,7 +150,7 @@ def _by_packing(subject: Subject, losses: Losses) -> Finding:
         if not packing.value:
             lost.append(
                 f"{names} {'are' if len(others) > 1 else 'is'} passed over. {'Each' if len(others) > 1 else 'It'} "
-                "stays pending, although it could have started when its turn came."
+                "stays pending, although it could have started ahead of later gangs."
             )
         elif not subject.brief:
             lost.append(f"{names} could also start, ahead of the gangs that come later.")
@@ -176,7 +176,7 @@ def _first_decision(subject: Subject, losses: Losses) -> list[str]:
     for gang, decision in losses.decisions.items():
         is_refused = is_plain_refusal(decision) and gang in subject.result.placement.pending
         if is_refused and not subject.brief:
-            return [could_start_text(decision, gang), f"After that, {subject.reason(gang)}"]
+            return [could_start_text(decision, gang), f"In the end, {subject.reason(gang)}"]
         return [decision_text(decision, gang)]
     return []
 
