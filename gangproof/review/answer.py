@@ -41,7 +41,7 @@ from gangproof.runtime.english import counted, plural
 from reference.cluster import Caveat, Cluster
 from reference.errors import one_line, series
 
-_MAX_LINES: Final = 36
+_MAX_LINES: Final = 35
 """The command adds the release and the name of the page."""
 _MAX_PROBLEMS: Final = 5
 _MAX_NOTES: Final = 3
@@ -229,7 +229,7 @@ def _verdicts(review: Review, found: Sequence[ReportedProblem], explained: Colle
     if findings := review.subject.findings:
         rules = ", ".join(dict.fromkeys(finding.rule.value for finding in findings))
         statement = f"Lint has {counted(len(findings), 'finding')} ({rules})"
-        yield Hint(statement, command="For the details, run gangproof lint")
+        yield Hint(statement, command="For details, run gangproof lint")
 
 
 def _remark(result: Result, found: Sequence[ReportedProblem]) -> str:

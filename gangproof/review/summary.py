@@ -199,7 +199,7 @@ def _admission_summary(review: Review) -> str:
     who = "The scheduler" if review.is_own else policy_title(placed.policy)
     if placed.ray is not None:
         return launch_summary(placed.ray, who)
-    if _has_violation_in_other_order(review):
+    if _has_violation_in_other_order(review) and not _has_timeouts(review):
         who = f"If it sees all gangs at once, {'the scheduler' if review.is_own else who}"
     text = f"{who} admits {len(placed.greedy.admitted):,} of {counted(len(placed.cluster.applications), 'gang')}"
     if placed.cluster.on_hold():

@@ -39,7 +39,7 @@ def fix_sentences(fix: Fix, *, verbose: bool = True) -> list[str]:
     changes = ", and ".join(parts) if len(parts) <= 2 else "; ".join(parts)
     cautions = [f"Caution: {each}" for each in fix.cautions]
     if cautions and not verbose:
-        cautions = ["This fix comes with a caution. Add --verbose to read it before you apply the fix."]
+        cautions = ["This fix has a caution. Read it with --verbose before you apply the fix."]
     effects = (*_harms(fix), *_effects(fix), *_durability(fix), *_costs(fix), *cautions)
     return [one_line(text) for text in (f"{capitalised(changes)}.", *effects)]
 
@@ -201,7 +201,9 @@ def _about_waiting(fixes: Fixes) -> list[str]:
     if waiting := sum(each.only_waits and not each.is_outlook_unknown for each in unfixed):
         own = "gang only waits and needs" if waiting == 1 else "gangs only wait and need"
         lines.append(f"{waiting:,} {own} no fix. To ask how one could start now, add --gang NAME.")
-    if unknown := [each.name for each in unfixed if each.is_outlook_unknown]:
+    best = [each.fixes[0] for each in fixes.problems if each.fixes]
+    helped = {gang for fix in best for gang in (*fix.gains, *fix.unblocks)}
+    if unknown := [each.name for each in unfixed if each.is_outlook_unknown and each.name not in helped]:
         lines.append(
             f"Whether waiting helps is unknown for {series(unknown, 3)}. To search for a fix, add --gang NAME."
         )

@@ -35,7 +35,8 @@ def test_the_tiers_are_the_cause_and_moving_one_ends_the_loop(tmp_path, guard):
     text = " ".join(str(gangproof.review_cluster(file, fixes=tmp_path / "fixes")).split())
     assert f"To end the loop, move the {guard} plugin up: the tier of conformance is above that of {guard}" in text
     fixes = " ".join((tmp_path / "fixes" / "README.txt").read_text().split())
-    assert f"Move the {guard} plugin up to the tier of conformance in volcano-scheduler.conf. Verified" in fixes
+    change = f"Move the {guard} plugin up to the tier of conformance in volcano-scheduler.conf."
+    assert f"{change} Drawback: default/c can then be evicted. Verified" in fixes
 
 
 def test_the_tiers_are_not_blamed_if_capacity_would_choose_the_same_victim(tmp_path):
