@@ -24,7 +24,7 @@ def main_properties(machine: Machine, selected: Sequence[str] = ()) -> tuple[Mai
     sentences = dict(BUILT_IN_CLAIMS)
     sentences |= {claim.name: _sentence(claim) for claim in machine.with_auxiliary().properties}
     return tuple(
-        MainProperty(name, sentences[name], tuple(machine.with_parts([name])))
+        MainProperty(name, sentences[name], tuple(machine.with_parts([name])), is_selected=bool(selected))
         for name in selected or _leading(machine)
         if name in sentences  # only another scope may have it
     )
