@@ -23,13 +23,13 @@ from typing import Any
 
 from model.language.python.errors import SpecError
 from model.language.terms.definitions import expressions_of
-from model.language.terms.expressions import Expr, Ite, Op, Read, Symbol
+from model.language.terms.expressions import Expr, Ite, Op, Quantified, Read, Symbol, lift
 from model.language.terms.independence import are_independent
 from model.language.terms.types import BOOL, INT
 from model.language.terms.walking import walk
 from model.language.translation import flow
 from model.language.translation.checks import mark, stop_at_first
-from model.language.translation.conditions import Condition, both, either, exists, mentions, negation
+from model.language.translation.conditions import Condition, both, either, exists, for_all, mentions, negation
 from model.language.translation.demands import Need
 from model.language.translation.flow import State
 from model.language.translation.items import Item, OrderMatters, comes_before, is_first, total
@@ -78,6 +78,10 @@ def passes_at_once(loop: Loop, scope: Repetition) -> Iterator[Any]:
         scope.give_up()
     if guards and reading.noted_needs > noted_needs and _has_order(scope.item):
         scope.give_up()  # the order decides whether a false guard or an error comes first
+    for need in needs:  # without an order, any pass may be the first, so only its own guards can prevent an error
+        own_guards = recording.guards[first_guard : need.guards]
+        need.premises += tuple((_in_one_pass(guard.condition, need.symbols), True) for guard in own_guards)
+        need.guards = min(need.guards, first_guard)
     if loop.breaks or len(returns) > first_return:
         if updates or guards or scope.filled:
             scope.give_up()
@@ -101,6 +105,14 @@ def passes_at_once(loop: Loop, scope: Repetition) -> Iterator[Any]:
             )
         scope.give_up()
     flow.restore(replace(loop.before, values=loop.before.values | values))
+
+
+def _in_one_pass(guard: Expr, symbols: tuple[Symbol, ...]) -> Expr:
+    """Return what a ``guard`` of all passes demands of the pass for ``symbols``."""
+    if not (isinstance(guard, Quantified) and guard.kind == "all"):
+        return guard
+    own = {symbol.uid for symbol in symbols}
+    return lift(for_all(tuple(symbol for symbol in guard.symbols if symbol.uid not in own), guard.body))
 
 
 def _has_order(item: Item) -> bool:

@@ -31,7 +31,7 @@ from model.language.translation.conditions import (
 )
 from model.language.translation.flow import demand
 from model.language.translation.items import ARBITRARY, Item, Rank
-from model.language.translation.iteration import MAX_VALUES, for_item, items_of
+from model.language.translation.iteration import MAX_VALUES, expect_comparable, for_item, items_of
 from model.language.translation.reading import Form, Repetition, Replan, current, refuse
 from model.language.translation.values import (
     UNSET,
@@ -469,7 +469,9 @@ def sorted_items(items: Sequence[Item], key: Any, *, is_descending: Any) -> list
     found = []
     for item in items:
         with for_item(item):
-            ranks = contents.ranks_of(item.value if key is None else key(item.value), is_descending=bool(is_descending))
+            value = item.value if key is None else key(item.value)
+            ranks = contents.ranks_of(value, is_descending=bool(is_descending))
+        expect_comparable(items, item, value)
         found.append(replace(item, ranks=(*ranks, *item.ranks)))
     return found
 

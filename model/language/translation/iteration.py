@@ -1,7 +1,7 @@
 """Turns anything that a body iterates over into items: a sort, a set or a queue of the state, or a comprehension."""
 
 import contextlib
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -12,10 +12,12 @@ from model.language.terms.indexing import bound_symbol
 from model.language.terms.per_element import refuse_text
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.sorts import is_sort
+from model.language.translation.comparisons import ordered
 from model.language.translation.conditions import Condition, both, named_in_loops, negation
-from model.language.translation.items import Item, Rank, concatenated, numbered, one_by_one
+from model.language.translation.demands import supposing
+from model.language.translation.items import Item, Rank, concatenated, length, numbered, one_by_one
 from model.language.translation.reading import Form, Plan, Repetition, Replan, current, refuse
-from model.language.translation.values import Compound, Either, expect_not_none, has_object, is_tuple, needed
+from model.language.translation.values import Compound, Either, expect_not_none, has_object, is_none, is_tuple, needed
 
 MAX_VALUES = 1_000
 
@@ -145,6 +147,13 @@ def expect_no_none_among(items: Iterable[Item]) -> None:
         if isinstance(item.value, Either):
             with for_item(item):
                 expect_not_none(item.value)
+
+
+def expect_comparable(items: Sequence[Item], item: Item, key: Any) -> None:
+    """Call this for the ``key`` of one of ``items``. Python compares it, and so refuses None, unless it is alone."""
+    if is_none(key) is not False:
+        with supposing(ordered("<", 1, length(items))), for_item(item):
+            expect_not_none(key)
 
 
 def _are_both_collections(mixture: Either) -> bool:

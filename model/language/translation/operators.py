@@ -23,6 +23,7 @@ from model.language.translation.comparisons import as_number, equal, identical, 
 from model.language.translation.compiling import translated
 from model.language.translation.conditions import Condition, both, negation
 from model.language.translation.containers import Container, Dict, FrozenSet, List, Set, Tuple, adopted
+from model.language.translation.demands import supposing
 from model.language.translation.flow import demand
 from model.language.translation.iteration import Generated, items_of
 from model.language.translation.ranges import divided
@@ -36,6 +37,7 @@ from model.language.translation.values import (
     computed_if,
     expect_not_none,
     has_object,
+    is_none,
     is_tuple,
     needed,
     note_encoding,
@@ -131,8 +133,21 @@ def compare(left: Any, sign: str, right: Any) -> Any:
             return _contains(right, left)
         case "!=" | "is not" | "not in":
             return _unequal(compare(left, {"!=": "==", "is not": "is", "not in": "in"}[sign], right))
-    expect_not_none(left, right)
+    _expect_order(left, right)
     return ordered(sign, left, right)
+
+
+def _expect_order(left: Any, right: Any) -> None:
+    """Python refuses None in ``<``. Of two tuples, it so compares only the first items that differ."""
+    if not (is_tuple(left) and is_tuple(right)):
+        expect_not_none(left, right)
+        return
+    pairs = list(zip(left, right, strict=False))
+    for position, pair in enumerate(pairs):
+        if any(is_tuple(part) or is_none(part) is not False for part in pair):
+            are_equal = (truth(equal(*earlier)) for earlier in pairs[:position])
+            with supposing(both(*are_equal, negation(truth(equal(*pair))))):
+                _expect_order(*pair)
 
 
 def _unequal(is_equal: Any) -> Condition:

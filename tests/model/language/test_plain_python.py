@@ -7,7 +7,8 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from model.language import SpecError
+import gangproof
+from model.language import Machine, SpecError, require
 from model.language.terms.partial import Demand
 from model.language.terms.walking import walk
 from model.semantics import Semantics
@@ -281,6 +282,8 @@ MAY_RAISE = {
             return [j]
         free.next = sum(len(checked(j)) for j in Job)
     """,
+    "a key that is None": "line = sorted(Job, key=lambda j: held[j] or None)\nfree.next = 0",
+    "None in a tuple": "is_less = (free, held[a] or None) < (1, 2)\nfree.next = 0",
     "any stops early": "free.next = int(any(6 // (held[j] % 3) > 3 for j in Job))",
     "next stops early": "free.next = next((6 // (pods[j, home[j]] % 3) for j in Job if held[j]), 0)",
     "a search stops early": "for j in Job:\n    if 6 // (held[j] % 3) > 3:\n        break\nelse:\n    free.next = 9",
@@ -405,6 +408,34 @@ def test_an_error_counts_exactly_where_python_raises_it(body):
     program = Program(body)
     assert disagreement(program, states=20) is None
     assert "act_is_well_defined" in [claim.name for claim in machine_of(program).properties]
+
+
+@pytest.mark.extended
+def test_an_error_leads_the_answer_and_not_the_deadlock_that_it_causes():
+    def spec():
+        m = Machine("empty")
+        free = m.scalar("free", range(2), init=1)
+
+        @m.action
+        def take():
+            require(min(1 for n in (0, 1) if n < free) == 1 and free)
+            free.next = 0
+
+        return m
+
+    assert gangproof.check(spec).leading_violation.name == "take_is_well_defined"
+    assert gangproof.check(spec, only=["deadlock_free"]).leading_violation.name == "deadlock_free"
+
+
+def test_without_an_order_the_pass_that_raises_may_come_first():
+    semantics = Semantics(machine_of(Program(MAY_RAISE["a guard in an earlier pass"], is_ordered=False)))
+    (check,) = (claim for claim in semantics.machine.properties if claim.is_generated)
+
+    def is_well_defined(*held):
+        return semantics.evaluate(check.condition, held + (0,) * (len(semantics.cells) - len(held)), {})
+
+    assert is_well_defined(2, 3, 1)  # the guard of its own pass prevents the division by zero
+    assert not is_well_defined(2, 0, 1)
 
 
 def test_a_value_that_a_property_does_not_use_may_still_raise():
