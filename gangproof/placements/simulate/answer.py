@@ -38,10 +38,10 @@ def simulation_document(result: SimulationRecord, *, verbose: bool = False) -> I
             (queue.name, f"{queue.admitted:,} of {queue.submitted:,}", percent(queue.dominant_share), _mean(queue.wait))
             for queue in metrics.queues
         ]
-        yield Table(("queue", "jobs started", "dominant share", "mean wait"), queues, may_be_cut=True)
+        yield Table(("queue", "gangs started", "dominant share", "mean wait"), queues, may_be_cut=True)
     lost = [(job.name, f"{job.state.value}: {job.reason}") for job in jobs if job.state.is_over and job.reason]
     lost += [(job.name, job.why_unfinished) for job in jobs if not job.state.is_over]
-    yield Table(("unfinished job", "why"), lost, may_be_cut=True)
+    yield Table(("unfinished gang", "why"), lost, may_be_cut=True)
     yield caveat_list([caveat for caveat in result.caveats if caveat.subject != DURATIONS])
     yield validation_line(result.has_unapplied_manifests)
     yield release_line(result.release)
@@ -59,11 +59,11 @@ def _outcome(result: SimulationRecord) -> Iterator[Block]:
     nodes = counted(len(cluster.nodes), "node")
     policy = " ".join([policy_title(run.policy), *map("=".join, result.options.items())])
     head = (
-        f"Under {policy}, {m.admitted:,} of {counted(m.submitted, 'job')} started and {m.finished:,} finished, on "
+        f"Under {policy}, {m.admitted:,} of {counted(m.submitted, 'gang')} started and {m.finished:,} finished, on "
         f"{nodes}."
     )
     others = [
-        f"{counted(getattr(m, name), 'job')} {name}"
+        f"{counted(getattr(m, name), 'gang')} {name}"
         for name in ("failed", "rejected", "killed", "waiting")
         if getattr(m, name)
     ]
@@ -76,7 +76,7 @@ def _outcome(result: SimulationRecord) -> Iterator[Block]:
     yield Headline(unknown_text(result.doubts) + head)
     yield from (f"{capitalised(each.text)}." for each in result.caveats if each.subject == DURATIONS)
     if m.makespan is not None:
-        yield f"The last job finished {span(m.makespan)} after the first arrived."
+        yield f"The last gang finished {span(m.makespan)} after the first arrived."
     if others:
         yield f"The run ended with {series(others, len(others))}."
     if m.killed:
@@ -151,7 +151,7 @@ def _bound(bound: Fraction, gap: Fraction | None) -> Block:
 
 
 def _times_table(m: Metrics) -> Block:
-    head = ["time per job", "mean", "median", "p90", "p99", "max"]
+    head = ["time per gang", "mean", "median", "p90", "p99", "max"]
     queued = None if m.queued == m.wait else m.queued
     rows = [
         (name, *_in_one_unit(times))

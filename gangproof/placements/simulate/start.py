@@ -260,7 +260,7 @@ def _adapter_caveats(cluster: Cluster, policy: str) -> Iterator[Caveat]:
 def _assumptions(start: SnapshotRun, policy: Policy, given: SettingsFile) -> Iterator[Caveat]:
     if start.jobs:
         text = (
-            "the input has no durations, so each job runs for a random time with a mean of "
+            "the input has no durations, so each gang runs for a random time with a mean of "
             f"{given.generator.duration_ms // 1000} s"
         )
         yield Caveat(DURATIONS, f"{text} (the setting generator.duration_ms)")
