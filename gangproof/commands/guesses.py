@@ -43,12 +43,7 @@ def in_one_line(error: click.ClickException) -> str:
         advice = _instead_of_option(error)
         message = f"This command has no option {error.option_name}. {advice}" if advice else message
     where = error.ctx.command_path if isinstance(error, click.UsageError) and error.ctx is not None else None
-    if where is None:
-        return message
-    if message.endswith("?"):
-        return f"{message} For help, run: {where} --help"
-    # The message may end with a command, which a full stop would spoil for pasting.
-    return f"{message.removesuffix('.')}; see {where} --help"
+    return message if where is None else f"{message} (see {where} --help)"
 
 
 def _instead_of_option(error: click.NoSuchOption) -> str:

@@ -6,17 +6,18 @@ from typing import Final
 from gangproof.output.document import Block, Code, Details, Hint, Lines, Medium, Only, Section, Status, Table
 from gangproof.runtime.english import counted
 from model.language.terms.properties import NO_FAULT
+from model.results.basis import Basis
 from model.results.display.runs import run_of
 from model.results.exclusion import Exclusion
 from model.results.leading import MainVerdict
 from model.results.property_verdict import BUILT_IN_CLAIMS
 from model.results.verdict import Outcome, PropertyVerdict
-from model.results.wording import assignment, listed_briefly, with_subject
+from model.results.wording import assignment, listed, listed_briefly, with_subject
 from specs._support.design_rules import description
 
-MEANING_OF_VACUOUS: Final = (
-    '"Vacuous" means that the property tests nothing, usually because the situation that it is about never arises.'
-)
+_MAX_NAMED: Final = 4
+"""More properties are only counted."""
+_HOW_TO_LIST: Final = "To list all properties, add --verbose"
 
 
 def heading(spec: str, parameters: Mapping[str, object], subject: str) -> str:
@@ -68,9 +69,20 @@ def main_table(main: Sequence[MainVerdict]) -> Block:
     """Return a row for each main property. Markdown has no table without a head."""
     rows = [(verdict.name, Status(verdict.word), verdict.sentence) for verdict in main]
     with_head = Table(("property", "verdict", "what it says"), rows)
-    is_any_vacuous = any(verdict.word == Outcome.VACUOUS.value for verdict in main)
-    legend = MEANING_OF_VACUOUS if is_any_vacuous else ""
+    legend = meaning_of_vacuous(verdict.result for verdict in main if verdict.word == Outcome.VACUOUS.value)
     return Lines([Only(Medium.COMMENT, [with_head]), Only(~Medium.COMMENT, [Table((), rows)]), legend])
+
+
+def meaning_of_vacuous(vacuous: Iterable[PropertyVerdict]) -> str:
+    """Explain the word, below a table that has it for these properties. Without any, return nothing."""
+    results = list(vacuous)
+    if any(result.basis is not Basis.GOAL_NOT_REACHED for result in results):
+        return (
+            '"Vacuous" means that the property tests nothing, usually because the situation that it is about never '
+            "arises."
+        )
+    names = " or ".join(dict.fromkeys(result.name for result in results))
+    return names and f'"Vacuous" means here that no run reaches the situation that {names} describes.'
 
 
 def properties_table(properties: Iterable[PropertyVerdict]) -> Table:
@@ -97,34 +109,40 @@ def also_violated(properties: Sequence[PropertyVerdict], told: PropertyVerdict |
     )
 
 
+def without_fault_checks(names: Iterable[str]) -> list[str]:
+    """Leave out the built-in checks for faulty steps. No spec declares them, so they would spoil a count."""
+    return [name for name in names if name not in NO_FAULT]
+
+
 def others_text(properties: Sequence[PropertyVerdict]) -> Block:
-    """Count the properties that are not violated."""
-    counts = []
-    for outcome in (Outcome.HOLDS, Outcome.UNKNOWN, Outcome.VACUOUS):
+    """Name or count the properties that are not violated."""
+    lines = [holding_text([result.name for result in properties if result.outcome is Outcome.HOLDS])]
+    for outcome, state in ((Outcome.UNKNOWN, "undecided"), (Outcome.VACUOUS, "not put to the test")):
         names = [result.name for result in properties if result.outcome is outcome]
-        if names and outcome is Outcome.HOLDS:
-            counts.append(counted(len(names), "other property holds", "other properties hold"))
+        names = without_fault_checks(names) or names
+        if len(names) > _MAX_NAMED:
+            lines.append(Hint(f"{len(names)} other properties are {state}", command=_HOW_TO_LIST))
         elif names:
-            subject = " and ".join(names) if len(names) <= 2 else f"{len(names)} properties"
-            state = "undecided" if outcome is Outcome.UNKNOWN else "not put to the test"
-            counts.append(f"{subject} {'is' if len(names) == 1 else 'are'} {state}")
-    return _with_pointer(", and ".join(counts)) if counts else ""
+            lines.append(f"{listed(names)} {'is' if len(names) == 1 else 'are'} {state}.")
+    return Lines(lines)
 
 
 def others_hold_text(properties: Iterable[PropertyVerdict], main: Sequence[MainVerdict]) -> Block:
-    """Count the properties that hold and have no row among the ``main`` ones."""
-    listed = {verdict.name for verdict in main}
-    names = [result.name for result in properties if result.outcome is Outcome.HOLDS and result.name not in listed]
-    count = len(names)
-    if listed and count > 1 and set(names) <= set(NO_FAULT):
-        return "The built-in checks hold too: no step puts a variable out of range, or writes it twice."
-    other = "other " if listed else ""
-    holding = counted(count, f"{other}property holds", f"{other}properties hold")
-    return _with_pointer(holding) if count else ""
+    """Name or count the properties that hold and have no row among the ``main`` ones."""
+    in_table = {verdict.name for verdict in main}
+    names = [result.name for result in properties if result.outcome is Outcome.HOLDS and result.name not in in_table]
+    return holding_text(names, are_others=bool(in_table))
 
 
-def _with_pointer(counts: str) -> Hint:
-    return Hint(counts, command="To list all properties, add --verbose")
+def holding_text(names: Iterable[str], where: str = "", *, are_others: bool = True) -> Block:
+    """Say that these properties hold, perhaps ``where``. ``are_others`` says that the answer has named further ones."""
+    shown = without_fault_checks(names)
+    if len(shown) > _MAX_NAMED:
+        count = f"{len(shown)} {'other ' * are_others}properties hold{where}"
+        return f"{count}." if where else Hint(count, command=_HOW_TO_LIST)
+    if len(shown) > 1:
+        return f"These {'other ' * are_others}properties hold{where}: {listed(shown)}."
+    return f"The property {shown[0]} holds{where}." if shown else ""
 
 
 def warning_lines(warnings: Iterable[str]) -> Lines:

@@ -17,6 +17,7 @@ from model.explore import Progress
 from model.language import Machine
 from model.results.json_types.common import SpecJson
 from model.results.json_types.slices import RefinementJson
+from model.results.wording import format_values
 from specs._support.slices import Slice
 from specs._support.slices.check import SliceReport, compare
 from specs._support.subjects import subject_of
@@ -70,28 +71,25 @@ class Refinement(Answer, SliceReport):
         return below_spec_line(self.full.name, subject_of(self.full), self._blocks(verbose=verbose))
 
     def _blocks(self, *, verbose: bool) -> Iterator[Block]:
-        name, abstraction = self.full.name, instance_text(self.small.name, self.small.parameters)
-        meaning = "A slice is a simplified version of a spec, which gangproof proves in its place."
+        name = self.full.name
+        purpose = (
+            f"gangproof can prove invariants for any size on a simplified version of {name}, called its slice. Such a "
+            "proof applies to the full spec only at sizes at which the slice allows every step of that spec."
+        )
         if self.first_bad is not None:
-            yield Headline(
-                f"VIOLATED: the spec {name} can do something that its slice cannot. {meaning} "
-                f"So a proof about this slice says nothing about the spec {name}."
-            )
-            yield f"The slice is {abstraction}. It does not allow this step:"
+            yield Headline(f"VIOLATED: {name} can take a step that its simplified version does not allow.")
+            yield purpose
+            yield f"The slice is {instance_text(self.small.name, self.small.parameters)}. It does not allow this step:"
             yield Code(self.first_bad.text)
             return
-        yield Headline(
-            f"HOLDS: the spec {name} behaves like its slice. {meaning} "
-            "At the sizes below, each invariant that is proved for the slice also holds for the whole spec."
-        )
-        yield (
-            f"The check compared all {self.steps:,} steps in the {self.states:,} states of the spec with "
-            f"{abstraction}. The slice allows each step, or the step changes only details that the slice leaves out."
-        )
+        sizes = format_values(self.small.parameters)
+        yield Headline(f"HOLDS: the simplified version of {name} allows every step of the full spec, with {sizes}.")
+        yield f"{purpose} This check tested only that condition, and only at the sizes above."
         if not verbose:
             command = Code(f"gangproof prove {name} --any-size")
-            yield Only(Medium.TERMINAL, [Section("To prove the slice's invariants for any size, run:", [command])])
+            yield Only(Medium.TERMINAL, [Section("To prove the invariants of the slice, run:", [command])])
             return
+        yield f"The check compared all {self.steps:,} steps in the {self.states:,} states of the spec."
         yield f"{self.stutters:,} steps leave the slice unchanged. The slice has {self.slice_states:,} states."
         yield Table(("action", "in the slice"), [(action, ", ".join(seen)) for action, seen in self.seen_as.items()])
         follows = self.definition.follows

@@ -14,7 +14,7 @@ from model.language import Machine
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.results.basis import Basis
 from model.results.covered import Covered, in_sets
-from model.results.doubts import ResultCode
+from model.results.doubts import HOW_TO_ALLOW_END, ResultCode
 from model.results.drawn import Draws, SmallValues
 from model.results.leading import traced_violations
 from model.results.main_properties import why_unprovable
@@ -207,13 +207,14 @@ def _in_small_values(verdict: Verdict, small: SmallValues) -> str:
     return f"{small.extent}, with {kept}" if kept else small.extent
 
 
-def _sampled(verdict: Verdict, draws: Draws) -> int:
-    return sum(part.verdict.coverage.complete for part in verdict.scopes) + draws.sampled
-
-
 def _sample(verdict: Verdict, draws: Draws) -> str:
-    count = _sampled(verdict, draws)
-    return f"a sample of {'only ' if count < _FEW_SETS else ''}{in_sets(count)}{draws.how_far}"
+    """The declared and the random sets are counted apart, so that the figure can be compared with the option."""
+    declared = sum(part.verdict.coverage.complete for part in verdict.scopes)
+    random = in_sets(draws.sampled, "random")
+    sample = f"a sample of {'only ' if draws.sampled < _FEW_SETS else ''}{random}{draws.how_far}"
+    if declared == len(verdict.scopes) == 1:
+        return f"the given configuration and {sample}"
+    return f"{in_sets(declared, 'declared')} and {sample}" if declared else sample
 
 
 # ---- UNKNOWN and VACUOUS
@@ -250,6 +251,9 @@ def _undecided(verdict: Verdict) -> str:
 
 
 def _doubt_text(doubt: Diagnostic) -> str:
+    if stuck := doubt.details.get("stuck"):  # `advice_on_stuck_state` has the rest of the warning
+        values = format_values(doubt.details.get("values", {}))
+        return f"{f'with {values}, ' if values else ''}{stuck}. gangproof cannot tell whether you intend that"
     cause = doubt.rstrip(".")
     is_deadlock = doubt.code is ResultCode.HIDDEN_DEADLOCK
     limit = "the spec may hide a deadlock" if is_deadlock else "that result is not reliable"
@@ -260,8 +264,18 @@ def _doubt_text(doubt: Diagnostic) -> str:
     return f"no violation was found, but {limit}. {cause}"
 
 
+def advice_on_stuck_state(verdict: Verdict, *, is_alternative: bool) -> str:
+    """Return what to do if the headline is about a stuck state. ``is_alternative`` says that other advice precedes."""
+    doubt = doubt_in_headline(verdict)
+    if doubt is None or not (remedy := doubt.details.get("remedy")):
+        return ""
+    if is_alternative:
+        return f"Otherwise, treat it as a deadlock. To see its run, {remedy}."
+    return f"If this is a deadlock, {remedy}. The check will then show the run. {HOW_TO_ALLOW_END}."
+
+
 def _is_extent_told_later(verdict: Verdict) -> bool:
-    """The headline then ends with the remedy, and the `remarks` say what was searched."""
+    """The remedy then follows the headline at once, and the `remarks` say what was searched."""
     return verdict.draws is not None and doubt_in_headline(verdict) is not None
 
 
@@ -321,7 +335,7 @@ def remarks(verdict: Verdict) -> Iterator[Block]:
         violated = [result.name for result in verdict.selection.left_out if result.outcome is Outcome.VIOLATED]
         among = f" Violated among them: {', '.join(violated)}." if violated else ""
         yield f"Your selection leaves out {counted(count, 'property', 'properties')}.{among}"
-    if verdict.background.see_also:
+    if verdict.background.see_also and verdict.outcome is not Outcome.UNKNOWN:
         yield verdict.background.see_also
     if verdict.draws is not None:
         yield from _remarks_on_draws(verdict, verdict.draws)
@@ -381,7 +395,8 @@ def _remarks_on_draws(verdict: Verdict, draws: Draws) -> Iterator[Block]:
     if verdict.outcome is Outcome.VIOLATED:
         return
     if _is_extent_told_later(verdict):
-        yield f"{_searched_in_vain(verdict)}."
+        yield f"The check tried {_sample(verdict, draws)}."
+        return
     small = draws.small_values
     if small is not None:
         yield from small.limits

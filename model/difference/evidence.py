@@ -23,7 +23,7 @@ from model.results.outcome import Outcome
 from model.results.trace import Trace, in_steps
 
 NO_EFFECT: Final = Diagnostic.note(
-    ResultCode.NO_EFFECT, "The change has no effect at these sizes, so it was not tested"
+    ResultCode.NO_EFFECT, "The change has no effect at these sizes, but it may have one at others"
 )
 """The warning for an `Effect` that ``is_none``. A note changes no outcome."""
 

@@ -124,11 +124,11 @@ class Unseen:
 
 
 def _idle_warning(actions: Sequence[str]) -> Diagnostic:
+    happens = "it happens only when it has" if len(actions) == 1 else "they happen only when they have"
     return Diagnostic.note(
         ResultCode.IDLE_ACTION,
-        f"the {plural('action', len(actions))} {listed(actions)} can happen and change nothing. Such a step is no "
-        "error in itself, so you can ignore this warning if you intend it. Otherwise, add a require() so that the "
-        "action happens only when it has work to do",
+        f"the {plural('action', len(actions))} {listed(actions)} can happen without changing anything. If you do not "
+        f"intend that, add a require() so that {happens} work to do.",
     )
 
 

@@ -12,10 +12,13 @@ The outcome of each result ends with `earned`. Commands, sweeps, assertions and 
 
 import enum
 from collections.abc import Iterable, Mapping
+from typing import Final
 
 from gangproof.runtime.diagnostic import Diagnostic, first_doubt, with_code
 from model.results.outcome import Outcome
 from model.results.wording import format_values
+
+HOW_TO_ALLOW_END: Final = "If a run may end in that state, say so with @m.terminal"
 
 
 class ResultCode(enum.StrEnum):
@@ -68,7 +71,8 @@ def at_values(warning: Diagnostic, values: Mapping[str, object]) -> Diagnostic:
     """Return a warning about one set of parameter ``values``, for an answer about several sets."""
     if not values:
         return warning
-    return Diagnostic(warning.code, f"with {format_values(values)}, {warning}", is_doubt=warning.is_doubt)
+    details = {**warning.details, "values": dict(values)}
+    return Diagnostic(warning.code, f"with {format_values(values)}, {warning}", is_doubt=warning.is_doubt, **details)
 
 
 def earned(outcome: Outcome, warnings: Iterable[Diagnostic]) -> Outcome:

@@ -128,11 +128,13 @@ class Draws:
 
     @property
     def how_far(self) -> str:
-        """The `reach`, to follow a number of sets, as in " with up to 5 pods or 3 queues". It may be empty."""
+        """The `reach`, to follow a number of sets, as in " with up to 5 pods and 3 queues". It may be empty."""
         counts = [elements(count, sort) for sort, count in self.reach.items()]
         if not counts:
             return ""
-        return f" with up to {listed(counts) if self.is_reach_joint else ' or '.join(counts)}"
+        return f" with up to {listed(counts)}" + (
+            "" if self.is_reach_joint or len(counts) == 1 else " (but not at once)"
+        )
 
     def to_json(self) -> DrawsJson:
         return {

@@ -244,7 +244,7 @@ class Proof:
             "not_seen_to_fire": list(self.unreached.not_seen_to_fire),
             "fired_only_with_zeros": list(self.unreached.fired_only_with_zeros),
             "without_case": list(self.unreached.without_case),
-            "why_fixed": dict(self.why_fixed),
+            "why_fixed": {name: str(why) for name, why in self.why_fixed.items()},
             "assumes": list(self.assumes),
             "unbounded": {variable: list(sides) for variable, sides in self.faulty_steps.unbounded.items()},
             "length": self.searched.length,

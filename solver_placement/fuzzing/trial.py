@@ -20,7 +20,6 @@ from reference.external.runs import fresh_targets, monitored
 from reference.external.session import PolicySession
 from reference.framework import Policy, PolicyRun
 from reference.framework.findings import Check, Finding
-from reference.framework.online import SchedulerError
 from reference.framework.policy import PolicyName
 from reference.simulation import Workload, make, simulate
 from reference.simulation.schedulers import simulated_features
@@ -144,7 +143,7 @@ class Subject:
                     assert run.session
                     session, run.session.inputs = run.session, []
                     simulate(cluster, trace, run.scheduler)
-        except (PolicyError, SchedulerError) as error:
+        except PolicyError as error:
             return replace(_failed(cluster, error), trace=trace, session=session)
         broken = [each for each in run.findings if each.is_violation]
         return Trial(cluster, None, *_described(broken), trace, run.findings, session, broken=broken)

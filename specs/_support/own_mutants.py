@@ -3,6 +3,7 @@
 import inspect
 from collections.abc import Callable, Sequence
 
+from gangproof.runtime.cells import shown_file
 from model.language import Machine
 from model.language.terms.properties import BUILT_IN
 from specs._support.loading import SpecLoadError, find_function
@@ -41,8 +42,8 @@ def _listed(path: str, function: Callable[..., Machine]) -> Sequence[Mutant]:
     listed = inspect.unwrap(function).__globals__.get("MUTANTS")
     if listed is None:
         raise SpecLoadError(
-            f"{path} lists no mutants. To let gangproof make them, add --generated. "
-            "To write your own, define MUTANTS = (Mutant(...), ...) with specs.mutant.Mutant"
+            f"{shown_file(path)} lists no mutants. A mutant is a copy of the spec with one deliberate mistake. To let "
+            "gangproof make them, add --generated. To write your own, list specs.mutant.Mutant objects in MUTANTS"
         )
     if not isinstance(listed, list | tuple):
         kind = type(listed).__name__

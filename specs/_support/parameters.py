@@ -6,6 +6,7 @@ A parameter is an int, a bool, an enum or a tuple of those, as in ``policy=fair 
 import enum
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
+from difflib import get_close_matches
 from math import prod
 from typing import Any
 
@@ -126,7 +127,9 @@ def parse_ranges(known: Sequence[Parameter], given: Sequence[tuple[str, object]]
 def check_known(by_name: Mapping[str, object], name: str) -> None:
     """Raise ParameterError, listing the known parameters, if ``name`` is unknown."""
     if name not in by_name:
-        raise ParameterError(f"there is no parameter {name!r}; there are {', '.join(by_name) or 'none'}")
+        known = f"The parameters are {', '.join(by_name)}" if by_name else "The spec has no parameters"
+        guess = "".join(f" Did you mean {meant}?" for meant in get_close_matches(name, by_name, 1))
+        raise ParameterError(f"there is no parameter {name!r}.{guess} {known}")
 
 
 def shown(value: Any) -> Any:

@@ -72,6 +72,11 @@ def subject_of(machine: Machine) -> str:
     return _subject(machine).text
 
 
+def is_own(machine: Machine) -> bool:
+    """Return whether the user has written ``machine``, or a part of it."""
+    return _subject(machine).kind is _SubjectKind.OWN
+
+
 def _subject(machine: Machine) -> _Subject:
     call = machine.sized_by
     files = [code.co_filename for code, _ in machine._audit.scopes.values()]

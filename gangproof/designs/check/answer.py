@@ -38,7 +38,14 @@ from gangproof.designs.check.properties import (
     others_in_brief,
     others_without_run,
 )
-from gangproof.designs.verdict_text import doubt_in_headline, draws_statistics, remarks, sizes_text, told_violation
+from gangproof.designs.verdict_text import (
+    advice_on_stuck_state,
+    doubt_in_headline,
+    draws_statistics,
+    remarks,
+    sizes_text,
+    told_violation,
+)
 from gangproof.output.document import Block, Code, Hint, Lines, Section, Table
 from model.results.display.runs import run_of
 from model.results.doubts import ResultCode, hidden_deadlocks
@@ -59,7 +66,10 @@ def verdict_blocks(verdict: Verdict, *, shown: str | None, verbose: bool, is_rep
     yield from _introduction(verdict, told, shown, verbose=verbose)
     exclusion = verdict.draws.exclusion if verdict.draws and told == verdict.leading_violation else None
     if exclusion and told is None:  # it is about the configuration in the headline, and often the remedy
-        yield exclusion_lines(exclusion)
+        yield Lines(
+            ["gangproof picked those values itself, while trying other configurations.", exclusion_lines(exclusion)]
+        )
+    yield advice_on_stuck_state(verdict, is_alternative=bool(exclusion) and told is None)
 
     if told is not None and told.trace is not None:
         yield from run_blocks(told, verbose=verbose)
@@ -161,7 +171,7 @@ def _scope_text(verdict: Verdict, result: PropertyVerdict) -> list[str]:
     if source is None or (verdict.has_chosen_sets and result.outcome is Outcome.VIOLATED):
         return []
     values = source.verdict.changed_parameters
-    text = f"The run is from the configuration {source.scope.name}"
+    text = f"The run is from the configuration {source.scope.name!r}"
     return [f"{instance_text(f'{text}, which has', values)}." if values else f"{text}."]
 
 
@@ -183,7 +193,10 @@ def _closing(verdict: Verdict, *, verbose: bool) -> Iterator[Block]:
 def _further_warnings(verdict: Verdict) -> list[str]:
     """Leave out the warning that the headline quotes, and the notes that only follow from the verdict's cause."""
     quoted = doubt_in_headline(verdict)
+    is_action_missing = verdict.outcome is Outcome.VACUOUS and bool(verdict.never_fired)
     is_implied = {
+        ResultCode.BLOCK_NEVER_ENTERED: is_action_missing,
+        ResultCode.HIDDEN_DEADLOCK: is_action_missing,
         ResultCode.UNFINISHED: not verdict.coverage.complete,
         ResultCode.IDLE_ACTION: bool(hidden_deadlocks(verdict.warnings) or verdict.audit.loose_ends),
     }

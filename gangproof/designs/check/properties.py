@@ -3,14 +3,13 @@
 Beside a violation the reader needs little more, so the other properties are only named or counted:
 
     Also violated: deadlock_free. To see its run, add --property deadlock_free.
-    12 other properties hold. To list all properties, add --verbose.
+    These other properties hold: within_quota and no_partial_gang.
 
 A green answer has a table of the *main* properties, which the spec marks as its point. An UNKNOWN or VACUOUS one
 explains its first cause, and only names what follows from that. An empty string or block prints nothing.
 """
 
 from collections.abc import Iterator
-from dataclasses import replace
 
 from gangproof.designs.blocks import (
     also_violated,
@@ -25,7 +24,6 @@ from gangproof.output.document import Block, Hint, Lines, Table
 from model.language.terms.properties import DEADLOCK_FREE
 from model.results.basis import Basis
 from model.results.doubts import hidden_deadlocks
-from model.results.leading import MainVerdict
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import MAX_NAMES, listed, listed_briefly
 
@@ -53,16 +51,14 @@ def all_in_tables(verdict: Verdict, told: PropertyVerdict | None) -> Iterator[Bl
 
 def main_properties_table(verdict: Verdict) -> Block:
     """Return the table of the main properties, unless it would only repeat the headline, or seem to contradict it."""
-    main = [_with_reservation(verdict, row) for row in verdict.main_verdicts]
+    main = [row for row in verdict.main_verdicts if not _is_misleading(verdict, row.result)]
     is_any_decided = any(row.result.outcome is not Outcome.UNKNOWN for row in main)
     return main_table(main) if is_any_decided and verdict.outcome is not Outcome.VACUOUS else ""
 
 
-def _with_reservation(verdict: Verdict, row: MainVerdict) -> MainVerdict:
-    """Beside the warning of a hidden deadlock, a bare "deadlock_free holds" would read as a contradiction."""
-    if row.name != DEADLOCK_FREE or row.result.outcome is not Outcome.HOLDS or not hidden_deadlocks(verdict.warnings):
-        return row
-    return replace(row, sentence=f"{row.sentence} But that action may make no progress.")
+def _is_misleading(verdict: Verdict, result: PropertyVerdict) -> bool:
+    """Beside the warning of a hidden deadlock, "deadlock_free holds" would read as a contradiction."""
+    return result.name == DEADLOCK_FREE and result.outcome is Outcome.HOLDS and bool(hidden_deadlocks(verdict.warnings))
 
 
 def first_cause(verdict: Verdict) -> Iterator[Block]:
@@ -85,7 +81,9 @@ def others_without_run(verdict: Verdict, told: PropertyVerdict | None) -> list[B
         return [others_hold_text(verdict.properties, verdict.main_verdicts)]
     is_any_decided = any(result.outcome is not Outcome.UNKNOWN for result in verdict.properties)
     in_table = {row.name for row in verdict.main_verdicts} if main_properties_table(verdict) else set()
-    others = [result for result in verdict.properties if result.name not in in_table]
+    others = [
+        result for result in verdict.properties if result.name not in in_table and not _is_misleading(verdict, result)
+    ]
     return [*lines, *_unused_text(verdict, is_limit_told=True), others_text(others) if is_any_decided else ""]
 
 

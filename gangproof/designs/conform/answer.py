@@ -82,8 +82,9 @@ def _divergence(machine: Machine, divergence: Divergence, *, verbose: bool) -> I
     allowed = list(divergence.expected[:_MAX_EXPECTED])
     if (more := len(divergence.expected) - _MAX_EXPECTED) > 0:
         allowed.append(f"{more} more")
-    yield Lines([*lines, f"After the earlier records, the spec allows {listed(allowed) or 'no step'}."])
+    yield Lines(lines)
     if divergence.nearest is not None and not divergence.seen:
         for call, state in (divergence.nearest, *divergence.alternatives):
             cause, *details = guard_blocks(explain_call(machine, call, state), "there")
             yield from (cause, *details) if verbose else (cause,)
+    yield Lines([f"After the earlier records, the spec allows {listed(allowed) or 'no step'}."])

@@ -1,11 +1,18 @@
 """The answer of ``diff``: the verdict, the cost, the run that matters, and then what has changed."""
 
 import functools
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 
-from gangproof.designs.blocks import MEANING_OF_VACUOUS, changes_in_force, exclusion_lines, instance_text, warning_lines
+from gangproof.designs.blocks import (
+    changes_in_force,
+    exclusion_lines,
+    holding_text,
+    instance_text,
+    meaning_of_vacuous,
+    warning_lines,
+)
 from gangproof.designs.diff.costs import cost_table, costed_sets, same_costs
-from gangproof.designs.diff.headline import effect_in_scope, extent, how_far_fixed
+from gangproof.designs.diff.headline import effect_in_scope, extent, how_far_fixed, where
 from gangproof.designs.diff.ranges_counts import examples, property_table
 from gangproof.designs.diff.record import DiffRecord
 from gangproof.designs.diff.runs import (
@@ -14,12 +21,13 @@ from gangproof.designs.diff.runs import (
     healed_briefly,
     healed_run,
     inclusion_blocks,
+    short_example,
     still_failing_briefly,
 )
 from gangproof.output.document import Block, Code, Details, Headline, Hint, Lines, Medium, Only, Patch, Status, Table
 from gangproof.output.text import to_text
 from gangproof.runtime.english import counted
-from model.difference import Difference
+from model.difference import Difference, Inclusion
 from model.difference.facts import Fact, FactKind
 from model.difference.property_change import PropertyChange, Trend
 from model.results.doubts import ResultCode
@@ -33,6 +41,13 @@ _MAX_EDIT_LINES = 20
 """Half of a screen."""
 _MAX_EDIT_LINES_IF_GREEN = 8
 """There the changed lines explain no fault."""
+_EFFECT_ON_RUNS = {
+    ("old", True): "rules out some runs",
+    ("old", False): "rules out no run",
+    ("new", True): "makes some new runs possible",
+    ("new", False): "makes no new run possible",
+}
+"""By a side, and by whether it has a run that the other lacks."""
 
 
 def diff_blocks(found: DiffRecord, shown: str | None, *, verbose: bool = False) -> Iterator[Block]:
@@ -41,7 +56,8 @@ def diff_blocks(found: DiffRecord, shown: str | None, *, verbose: bool = False) 
         functools.partial(_side, verbose=verbose), ("old", "new"), found.names, (found.old, found.new), strict=True
     )
     yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), *below_headline(found)])
-    if found.scopes and not found.draws:
+    is_red = found.outcome is Outcome.VIOLATED
+    if found.scopes and not found.draws and (verbose or not (is_red and found.broken_scopes)):
         yield _scope_table(found, verbose=verbose)
     healed = healed_names(found)
     name = shown or found.leading_name
@@ -51,8 +67,10 @@ def diff_blocks(found: DiffRecord, shown: str | None, *, verbose: bool = False) 
         *(Fact(FactKind.HEALED, first) for first in healed[:1]),
     ]
     yield from _counts_of_draws(found, told=with_a_run)
-    yield cost_table(found, costed_sets(found))
-    yield same_costs(found) if verbose else Only(~Medium.TERMINAL, [same_costs(found)])
+    same = same_costs(found)
+    costs = [cost_table(found, costed_sets(found)), same if verbose else Only(~Medium.TERMINAL, [same])]
+    if not is_red:
+        yield from costs
 
     is_gain_first = shown is None and found.outcome is Outcome.HOLDS and bool(found.better or (healed and not name))
     if is_gain_first:
@@ -75,6 +93,8 @@ def diff_blocks(found: DiffRecord, shown: str | None, *, verbose: bool = False) 
     yield other_violations(found, name)
 
     yield from _properties(found)
+    if is_red:  # the fault matters more
+        yield from costs
     yield from _edits(found, verbose=verbose)
     yield from notes(found)
     yield from _behaviour(found, trace, verbose=verbose)
@@ -82,28 +102,49 @@ def diff_blocks(found: DiffRecord, shown: str | None, *, verbose: bool = False) 
 
 
 def _behaviour(found: DiffRecord, trace: Trace | None, *, verbose: bool) -> Iterator[Block]:
-    """Yield what only one of the specs can do, and why that is shown. ``trace`` is the run above, if there is one."""
-    outcomes = [runs.outcome for runs in found.comparisons]
-    if not found.draws and outcomes == [Outcome.HOLDS, Outcome.HOLDS]:
-        yield "Each spec can do everything that the other can do."
+    """Yield what only one of the specs can do. ``trace`` is the run above, if there is one.
+
+    That decides only a refinement. Otherwise a terminal gets it in brief, unless that is ``verbose``.
+    """
+    # With draws, the runs of most sets were not compared, so nothing can be said to hold.
+    comparisons = [runs for runs in found.comparisons if not (found.draws and runs.outcome is Outcome.HOLDS)]
+    if [runs.outcome for runs in comparisons] == [Outcome.HOLDS, Outcome.HOLDS]:
+        is_news = found.outcome is Outcome.HOLDS and not found.effect.is_none
+        yield "At these sizes, both specs allow the same runs." if is_news or verbose else ""
         return
-    has_example = False
-    for runs in found.comparisons:
-        if found.draws and runs.outcome is Outcome.HOLDS:
-            continue  # the runs of most drawn sets were not compared
+    in_full = list(_runs_in_full(found, comparisons, trace))
+    if verbose or found.refines is not None:
+        yield from in_full
+    else:
+        yield Only(Medium.TERMINAL, [Lines(list(_runs_in_brief(found, comparisons, has_run=trace is not None)))])
+        yield Only(~Medium.TERMINAL, in_full)
+
+
+def _runs_in_full(found: DiffRecord, comparisons: Sequence[Inclusion], above: Trace | None) -> Iterator[Block]:
+    for runs in comparisons:
         part = found.part_with(runs)
-        lead = _scope(found, part) if runs.trace is not None else ""
-        yield from inclusion_blocks(part, runs, trace, lead=lead, verbose=verbose)
-        if runs.trace is not None and not begins_with(trace, runs.trace):
-            has_example = True
-            if verbose or trace is None:
-                trace = runs.trace  # it is now the run above
-    if has_example and found.refines is None:
-        yield Hint(
-            "A run that only one spec allows is no fault in itself, and does not affect the verdict. It is shown so "
-            "that you can see whether the change does what you meant",
-            command="" if verbose else "To see its steps, add --verbose",
-        )
+        yield from inclusion_blocks(part, runs, above, lead=_scope(found, part) if runs.trace is not None else "")
+        if runs.trace is not None and not begins_with(above, runs.trace):
+            above = runs.trace
+
+
+def _runs_in_brief(found: DiffRecord, comparisons: Sequence[Inclusion], *, has_run: bool) -> Iterator[Block]:
+    """An answer tells one run at most. Beside a violation, the other runs are of no interest."""
+    yield from (f"{runs.summary}." for runs in comparisons if runs.outcome is Outcome.UNKNOWN)
+    decided = [runs for runs in comparisons if runs.outcome is not Outcome.UNKNOWN]
+    if not decided or (has_run and found.outcome is Outcome.VIOLATED):
+        return
+    decided.sort(key=lambda runs: runs.trace is None)
+    yield f"The change {', and '.join(_EFFECT_ON_RUNS[runs.side, runs.trace is not None] for runs in decided)}."
+    untold = [runs for runs in decided if runs.trace is not None]
+    if untold and not has_run:
+        part = found.part_with(untold[0])
+        if example := short_example(untold[0], where(part) if _scope(found, part) else ""):
+            yield example
+            del untold[0]
+    if untold:
+        spec = f"the {untold[0].side} spec" if len(untold) == 1 else "one of the specs"
+        yield Hint(command=f"To see a run that only {spec} allows, add --verbose")
 
 
 def _edits(found: Difference, *, verbose: bool) -> Iterator[Block]:
@@ -184,8 +225,13 @@ def notes(found: Difference) -> Iterator[Block]:
 
 def _side(side: str, name: str, verdict: Verdict, *, verbose: bool) -> str:
     states = counted(verdict.coverage.distinct_states, "state") if verbose else ""
-    about = "; ".join(filter(None, [states, verdict.background.about]))
+    about = "; ".join(filter(None, [states, subject_beside(name, verdict)]))
     return with_subject(f"{side}: {instance_text(name, verdict.changed_parameters)}", about)
+
+
+def subject_beside(name: str, verdict: Verdict) -> str:
+    """Return what a side models, unless its ``name`` is the path of its file, which says as much."""
+    return "" if name.partition(".py:")[1] or name.endswith(".py") else verdict.background.about
 
 
 def below_headline(found: DiffRecord) -> Iterator[Block]:
@@ -227,18 +273,23 @@ def _scope(found: Difference, part: Difference) -> str:
     if part.place.command:
         return f"At {format_values(part.point)}:"
     values = format_values(part.new.changed_parameters)
-    return f"In the configuration {part.place.scope.name}, at {values}:" if values else "At the default values:"
+    return f"In the configuration {part.place.scope.name!r}, at {values}:" if values else "At the default values:"
 
 
 def _properties(found: Difference) -> Iterator[Block]:
     rows: list[_Row] = []
     for change in found.notable:
         rows += _rows(change, change.described(healed=f"fixed{how_far_fixed(found, change.name)}"))
+    verdicts = (
+        each for c in found.notable for each in (c.old, c.new, c.old_statement, c.new_statement) if each is not None
+    )
+    legend = meaning_of_vacuous(verdict for verdict in verdicts if verdict.outcome is Outcome.VACUOUS)
     is_any_vacuous = any(Status(Outcome.VACUOUS.value) in row for row in rows)
-    yield Lines([Table(("property", "old", "new", "change"), rows), MEANING_OF_VACUOUS if is_any_vacuous else ""])
-    counted_above = [name for name, *_ in property_table(found.counts)[1]] if found.counts else []
-    if others := len({change.name for change in found.properties} - {c.name for c in found.notable} - {*counted_above}):
-        yield f"{counted(others, 'other property holds', 'other properties hold')} in both specs."
+    yield Lines([Table(("property", "old", "new", "change"), rows), legend if is_any_vacuous else ""])
+    told = {change.name for change in found.notable}
+    told.update(name for name, *_ in (property_table(found.counts)[1] if found.counts else ()))
+    others = [change.name for change in found.properties if change.name not in told]
+    yield Lines([holding_text(others, " in both specs", are_others=bool(told))])
 
 
 def _rows(change: PropertyChange, description: str) -> list[_Row]:

@@ -16,6 +16,8 @@ from model.results.wording import listed
 
 _MAX_ACTIONS: Final = 5
 """When a loop comes or goes, the figures of all its actions change."""
+_SPARE_ROWS: Final = 2
+"""So few further rows are no longer than a sentence that counts them."""
 _MAX_ACTIONS_OF_MANY_SETS: Final = 3
 """Each may have two rows, and each row names its set."""
 
@@ -36,7 +38,10 @@ def cost_table(found: DiffRecord, among: str = "", *, prefers_named: bool = Fals
     actions = [] if prefers_named and found.totals else [name for name, _ in changed_costs(calls, found.machines)]
     rising = [name for name in actions if figures[name].increase > 0]
     # Falling figures must not hide the first that rises.
-    shown = dict.fromkeys([*named, *actions[: _MAX_ACTIONS_OF_MANY_SETS if among else _MAX_ACTIONS], *rising[:1]])
+    most = _MAX_ACTIONS_OF_MANY_SETS if among else _MAX_ACTIONS
+    if not among and len(actions) <= most + _SPARE_ROWS:
+        most = len(actions)
+    shown = dict.fromkeys([*named, *actions[:most], *rising[:1]])
 
     def table(names: Collection[str]) -> Table:
         kinds = dict.fromkeys("cost" if name in found.totals else "action" for name in names)
@@ -55,16 +60,17 @@ def cost_table(found: DiffRecord, among: str = "", *, prefers_named: bool = Fals
     blocks: list[Block] = [caption if shown else "", table(shown)]
     if not among and (ended := [name for name in actions if figures[name].increase == -math.inf]):
         blocks.insert(0, f"After the change, {listed(ended)} can no longer repeat for ever.")
-    if not among and (gone := [name for name in actions if _is_allowed_to_vanish(found, name, figures[name])]):
-        blocks.append(f"{listed(gone)} can no longer happen at all, which the new spec marks as allowed.")
     if others := [name for name in actions if name not in shown]:
         more = counted(len(others), "other action")
         how = Hint(
-            f"The change also alters this number for {more}",
+            f"The table leaves out {more} whose figures change",
             command="To see all, add --json",
             python="To see all, read most_calls",
         )
         blocks += [Only(~Medium.PAGE, [how]), Only(Medium.PAGE, [Details(more, lambda: [table(others)])])]
+    if not among and (gone := [name for name in actions if _is_allowed_to_vanish(found, name, figures[name])]):
+        verb = "happens" if len(gone) == 1 else "happen"
+        blocks.append(f"{listed(gone)} never {verb} after the change. The new spec declares that this is fine.")
     if same := [name for name in found.totals if name not in figures]:
         blocks.append(f"{listed(same)} {'is' if len(same) == 1 else 'are'} the same in {among}.")
     return Lines(blocks)

@@ -3,7 +3,14 @@
 from collections.abc import Iterator
 
 from gangproof.designs.blocks import instance_text
-from gangproof.designs.diff.answer import advice_on_doubt, healed_names, notes, other_runs, other_violations
+from gangproof.designs.diff.answer import (
+    advice_on_doubt,
+    healed_names,
+    notes,
+    other_runs,
+    other_violations,
+    subject_beside,
+)
 from gangproof.designs.diff.comment import comment_blocks
 from gangproof.designs.diff.costs import cost_table
 from gangproof.designs.diff.ranges_counts import cost_in_sound_sets, examples, property_table
@@ -25,7 +32,7 @@ _MAX_EDIT_LINES = 6
 def ranges_blocks(found: RangesDiffRecord, shown: str | None) -> Iterator[Block]:
     """Yield the answer, with the run of the property ``shown`` or of one that is violated."""
     sides = (
-        with_subject(f"{side}: {instance_text(spec, found.fixed_parameters(verdict))}", verdict.background.about)
+        with_subject(f"{side}: {instance_text(spec, found.fixed_parameters(verdict))}", subject_beside(spec, verdict))
         for side, spec, verdict in zip(("old", "new"), found.names, (found.old, found.new), strict=True)
     )
     yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), extent(found)])

@@ -7,10 +7,8 @@ from typing import Final
 
 from gangproof.designs.blocks import claim_sentences
 from gangproof.designs.check.costs import calls_text
-from gangproof.designs.diff.headline import where
 from gangproof.designs.diff.pictures import both_sides
 from gangproof.output.document import Block, Fact, Facts, Lines, Medium, Only
-from gangproof.runtime.english import capitalised
 from model.difference import Difference, Inclusion
 from model.difference.evidence import Parting
 from model.difference.parting import parting
@@ -76,43 +74,28 @@ def still_failing_briefly(part: Difference, name: str) -> str:
     return "" if trace is None else f"{name} still fails {_calls(trace)}."
 
 
-def inclusion_blocks(
-    part: Difference, runs: Inclusion, shown: Trace | None, *, lead: Block, verbose: bool
-) -> Iterator[Block]:
-    """Yield whether one spec has every run of the other, and if not, a run that it lacks.
-
-    Such a run decides only a refinement. Otherwise a terminal gets it in brief, unless that is ``verbose``.
-    """
+def inclusion_blocks(part: Difference, runs: Inclusion, shown: Trace | None, *, lead: Block) -> Iterator[Block]:
+    """Yield whether one spec has every run of the other, and if not, a run that it lacks."""
     if runs.trace is None or runs.parting is None:
         yield from (lead, f"{runs.summary}.")
     elif shown is not None and begins_with(shown, runs.trace):
         how = "the same steps" if _is_prefix(shown, runs.trace) else "the same actions, but with other effects"
-        if verbose:
-            yield from (lead, f"{runs.summary}. The run above begins with {how}.")
-    elif not verbose and part.refines is None:
-        caption = Only(~Medium.PAGE, [f"{runs.summary}:"]) if shown is None else ""
-        run = _drawn(part, runs.trace, runs.side, runs.summary, [lead, caption])
-        brief = _briefly(runs, f"{where(part)}, " if lead else "", with_cause=shown is None)
-        yield Only(Medium.TERMINAL, [brief])
-        yield Only(~Medium.TERMINAL, [run, _parting_lines(runs.parting)])
+        yield from (lead, f"{runs.summary}. The run above begins with {how}.")
     else:
         caption = Only(~Medium.PAGE, [f"{runs.summary}:"])  # a page has it as the heading
         run = _drawn(part, runs.trace, runs.side, runs.summary, [lead, caption])
         yield from (run, _parting_lines(runs.parting))
 
 
-def _briefly(runs: Inclusion, place: str, *, with_cause: bool) -> Block:
-    """Say in which direction the change goes, with a short run in full and a long one by its last step."""
-    assert runs.trace is not None
-    assert runs.parting is not None
-    effect = capitalised(f"{place}the change {'forbids some runs' if runs.side == 'old' else 'allows new runs'}.")
-    calls = [step.call for step in runs.trace.steps]
-    if not calls:
-        return f"{effect} {runs.parting.sentence}."
-    example = f"{effect} For example, only the {runs.side} spec allows"
-    if len(calls) > _MAX_LISTED_CALLS:
-        return f"{example} a certain run of {len(calls):,} steps, which ends with {calls[-1]}."
-    return Lines([f"{example} this run: {', '.join(calls)}.", _parting_lines(runs.parting) if with_cause else ""])
+def short_example(runs: Inclusion, place: str) -> Lines | None:
+    """Return a run that only one spec allows in a sentence, with its cause. None if there is none, or it is long."""
+    if runs.trace is None or runs.parting is None or len(runs.trace) > _MAX_LISTED_CALLS:
+        return None
+    if not runs.trace.steps:
+        return Lines([f"{runs.parting.sentence}."])
+    calls = ", ".join(step.call for step in runs.trace.steps)
+    example = " ".join(filter(None, [f"For example, only the {runs.side} spec allows this run", place]))
+    return Lines([f"{example}: {calls}.", _parting_lines(runs.parting)])
 
 
 def begins_with(trace: Trace | None, start: Trace) -> bool:

@@ -68,8 +68,7 @@ class MutantReport(Answer):
             trials = [trial for trial in self.trials if trial.spec == spec]
             title = heading(spec, {}, subjects_text(trial.about for trial in trials))
             yield Lines([title, summary if len(specs) == 1 else ""])
-            rows = [(trial.name, "-" if trial.steps is None else trial.steps, _breaks(trial)) for trial in trials]
-            yield Table(("mutant", "steps until caught", "caught by"), rows)
+            yield Table(("mutant", "caught by"), [(trial.name, _breaks(trial)) for trial in trials])
         if self.trials:
             example = min(self.trials, key=lambda trial: trial.fate is Fate.CAUGHT).name
             advice = "To see the mistake and the run of one mutant,"

@@ -107,7 +107,7 @@ def _properties(result: ProofRecord, *, verbose: bool) -> Iterator[Block]:
         if verbose:
             yield properties_table(result.properties)
         else:
-            yield Lines(list(reasons(result, but=explained(result))))
+            yield Lines([*reasons(result, but=explained(result)), _advice_on_time(result)])
             closing.append("" if is_in_headline else others_hold_text(result.properties, result.main_verdicts))
     closing += remarks(result, verbose=verbose)
     if result.for_any_values and result.outcome is Outcome.HOLDS:
@@ -118,6 +118,14 @@ def _properties(result: ProofRecord, *, verbose: bool) -> Iterator[Block]:
             )
         )
     yield Lines(closing)
+
+
+def _advice_on_time(result: ProofRecord) -> Block:
+    """A failure that the answer explains has advice of its own."""
+    if not result.is_out_of_time or result.outcome is not Outcome.UNKNOWN or explained(result) is not None:
+        return ""
+    advice = "To give the prover more time, raise"
+    return Hint(command=f"{advice} --time-limit", python=f"{advice} time_limit")
 
 
 def _other_sizes(result: ProofRecord) -> Iterator[Block]:
@@ -215,11 +223,13 @@ def _left_out_hint(result: ProofRecord, left_out: Sequence[str]) -> Hint:
     candidates = sorted((name for name in left_out if name in supported), key=lambda name: name not in main)
     if result.family and not candidates:
         statement += ", because a proof for any size does not support that kind of property"
+    elif not result.family:
+        statement += ", because such a proof covers only what must be true after every step"
     if candidates and not result.beyond:
         name = candidates[0]
         advice = f"To try a proof of {name},"
         return Hint(statement, command=f"{advice} use --only {name}", python=f'{advice} pass only="{name}"')
-    advice = "To test what is left out, use"
+    advice = f"To test {'that property' if len(left_out) == 1 else 'those properties'}, use"
     return Hint(statement, command=f"{advice} `gangproof check`", python=f"{advice} gangproof.check")
 
 

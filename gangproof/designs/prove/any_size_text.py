@@ -9,13 +9,14 @@ from gangproof.designs.prove.proof_text import UNBOUNDED_LIVENESS, subject_text,
 from gangproof.designs.slice import left_out_table
 from gangproof.designs.verdict_text import what_happens
 from gangproof.output.document import Block, Code, Hint, Lines, Medium, Only, Section
+from model.parameters.family.advice import Correctable
 from model.results.extent import covered_text, own_values_advice
 from model.results.main_properties import why_unprovable
 from model.results.proof import Proof
 from model.results.proof_extent import AnySize
 from model.results.verdict import Outcome
 from model.results.wording import assignment, format_values, listed, plural_of
-from specs._support.subjects import pointer_to_code, subject_of
+from specs._support.subjects import is_own, pointer_to_code
 
 if TYPE_CHECKING:
     from specs._support.families import SpecFamily
@@ -48,7 +49,7 @@ def _extent(found: AnySize, proof: Proof) -> str:
     """Return the sizes and values that a proof for any value covers, and what stays fixed."""
     parts = [covered_text(found)]
     if fixed := _fixed_text(found, proof):
-        parts.append(f"and only with {fixed}")
+        parts.append(f"{'and' if found.at_sizes else 'but'} only with {fixed}" if parts[0] else f"only with {fixed}")
     return ", ".join(filter(None, parts)) + _unbounded_liveness(proof)
 
 
@@ -73,16 +74,13 @@ def basis_text(family: SpecFamily, proof: Proof, *, verbose: bool) -> Iterator[B
     )
     if (found := proof.any_size) is not None:
         yield from _on_values(found, proof) if family.any_values else _on_fixed(found, proof)
-        if (
-            subject_of(family.machine).startswith("your")
-            and not family.machine.bundled
-            and proof.outcome is Outcome.HOLDS
-        ):
+        if is_own(family.machine) and not family.machine.bundled and proof.outcome is Outcome.HOLDS:
             yield from filter(None, [own_values_advice(found)])
-    has_cycle = bool(why_unprovable(family.machine))
-    is_brief = bool(family.design) and not verbose and not has_cycle
-    yield Only(Medium.NOTEBOOK, list(_why_fixed(proof, is_brief=False, has_cycle=has_cycle)))  # which has no --verbose
-    yield Only(~Medium.NOTEBOOK, list(_why_fixed(proof, is_brief=is_brief, has_cycle=has_cycle and not verbose)))
+    if verbose or proof.outcome is not Outcome.VIOLATED:  # beside a violation, this would be taken for its remedy
+        has_cycle = bool(why_unprovable(family.machine))
+        is_brief = bool(family.design) and not verbose and not has_cycle
+        yield Only(Medium.NOTEBOOK, list(_why_fixed(proof, is_brief=False, has_cycle=has_cycle)))  # it has no --verbose
+        yield Only(~Medium.NOTEBOOK, list(_why_fixed(proof, is_brief=is_brief, has_cycle=has_cycle and not verbose)))
     if family.design:
         yield f"The proof is about {family.design}. {pointer_to_code(family.machine)}".strip()
 
@@ -102,7 +100,12 @@ def _why_fixed(proof: Proof, *, is_brief: bool, has_cycle: bool) -> Iterator[Blo
         cause = "the spec has a scheduling cycle" if has_cycle else proof.why_fixed[fixed_sorts[0]]
         yield f"The proof covers no other number of {elements}, because {cause}."
     for name, why in proof.why_fixed.items():
-        if name not in fixed_sorts:
+        if name in fixed_sorts:
+            continue
+        if isinstance(why, Correctable):
+            advice = f"To cover every value of {name} too, import by_size from model.language, and change {why.at} to:"
+            yield Section(advice, [Code(why.line)])
+        else:
             yield f"The prover cannot vary {name}, because {why}."
 
 
@@ -174,6 +177,6 @@ def _on_fixed(found: AnySize, proof: Proof) -> Iterator[Block]:
     numbers = [name for name, value in proof.parameters.items() if type(value) in (int, list)]
     may_open = set(numbers) - found.open_parameters - proof.why_fixed.keys()
     yield f"The proof keeps {fixed} fixed."
-    if may_open:
+    if may_open and proof.outcome is not Outcome.VIOLATED:
         advice = "To prove it for every value too, use"
         yield Hint(command=f"{advice} --any", python=f"{advice} any_values=True")

@@ -151,7 +151,7 @@ def prove(
             deadline=deadline,
             tell=progress or tell_nobody,
         )
-        return prove_for_any(request)
+        return replace(prove_for_any(request), is_out_of_time=deadline.left == 0)
     if effort != 1:
         raise UsageError("`effort` needs `any_values` or `any_size`")
     built = machine(spec, **parameters)
@@ -175,6 +175,7 @@ def prove(
         changes=built.changes_in_force,
         defaults=built.defaults,
         about=subject_of(built),
+        is_out_of_time=time_limit is not None and proof.seconds >= time_limit,
         for_any_values=command_for_any_values(spec, names) if isinstance(spec, Instance) else "",
     )
     if certificate is None:

@@ -39,5 +39,7 @@ class ProofRecord(Proof):
     """For a spec with a scheduling cycle, whose proof has fixed sizes, the search at other sizes."""
     exclusion: Exclusion | None = field(default=None, repr=False, compare=False)
     """How to leave out the set of the leading violation, if the spec's author may not have meant it."""
+    is_out_of_time: bool = field(default=False, repr=False, compare=False)
+    """Whether the time limit has ended the work."""
     assumption: str = field(default="", repr=False)
     """The text of the option ``assume``."""

@@ -38,7 +38,8 @@ def sweep_blocks(found: SweepRecord, *, symmetry: bool) -> Iterator[Block]:
     ]
     yield Figure(f"The verdict of {found.spec} by {' and '.join(axes)}", lambda: heat_map(found))
     yield Lines([with_subject(f"spec: {found.spec}", found.about), *headline(found)])
-    yield Table([*axes, "verdict", "states", "reason"], rows)
+    head = [*axes, "verdict", "states", *(["reason"] if any(point.reason for point in found.points) else [])]
+    yield Table(head, [row[: len(head)] for row in rows])
     if found.worst.verdict != "holds":
         command = check_command(found.spec, found.worst, symmetry, found.only)
         yield Section("To see the worst result in full:", [Code(command)])
@@ -48,6 +49,8 @@ def headline(found: SweepRecord) -> Iterator[str]:
     """Yield the number of points with each verdict, and what limits those verdicts."""
     verdicts = Counter(point.verdict for point in found.points)
     counts = listed([f"{verdict.upper()} in {count:,}" for verdict, count in verdicts.items()])
+    if len(verdicts) == 1 < len(found.points):
+        counts = f"{found.worst.verdict.upper()} in all of them"
     reused = f" It reused {found.reused:,} from an earlier sweep." if found.reused else ""
     yield f"The sweep covers {in_sets(len(found.points))}. The verdict is {counts}.{reused}"
     if found.only:

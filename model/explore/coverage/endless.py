@@ -22,7 +22,7 @@ import numpy as np
 from gangproof.runtime.deadline import OutOfBudget
 from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.owners import owner_of
-from model.explore.coverage.idle import IdleConditions
+from model.explore.coverage.idle import IdleConditions, IdleSteps
 from model.explore.coverage.sets import sets_reaching, sets_with
 from model.explore.graph import Flags, Graphs
 from model.explore.possible import able_to_reach
@@ -34,10 +34,10 @@ from model.language.terms.properties import BUILT_IN
 from model.lowering.grounding import Grounder
 from model.lowering.lower import Program
 from model.lowering.trivial import reads_guards
-from model.results.coverage import Stuck
-from model.results.doubts import ResultCode
+from model.results.doubts import HOW_TO_ALLOW_END, ResultCode
 from model.results.node import Node
 from model.results.trace import Trace, in_steps
+from model.results.wording import listed
 from model.semantics import Semantics
 
 
@@ -108,15 +108,20 @@ def is_shipped(machine: Machine) -> bool:
     return all(owner_of(at.file).is_shipped for at in places)
 
 
-def stuck_warning(stuck: Stuck) -> Diagnostic:
-    """Return the warning for states in which every step changes nothing."""
-    steps = len(stuck.trace)
-    arrives = f"after {in_steps(steps)}, the system can reach" if steps else "the system can start in"
+def stuck_warning(idle: IdleSteps) -> Diagnostic:
+    """Return the warning for states in which every step changes nothing. Its details are the two parts of its text."""
+    assert idle.stuck is not None
+    steps = len(idle.stuck.trace)
+    when = f"after {in_steps(steps)}" if steps else "from the start"
+    stuck = f"the system can be stuck {when}: work remains, but every possible step changes nothing"
+    actions = [each.action for each in idle.actions]
+    happens = "it happens only when it has" if len(actions) == 1 else "they happen only when they have"
+    remedy = f"add a require() to {listed(actions)}, so that {happens} work to do"
     return Diagnostic(
         ResultCode.HIDDEN_DEADLOCK,
-        f"{arrives} a state in which every possible step changes nothing. The system is stuck there, but "
-        "deadlock_free does not report that, because a step can still happen. To see the deadlock, add a require() so "
-        "that an action happens only when it has work to do. If a run may end in that state, say so with @m.terminal",
+        f"{stuck}. Such steps hide a deadlock. To see the deadlock, {remedy}. {HOW_TO_ALLOW_END}",
+        stuck=stuck,
+        remedy=remedy,
     )
 
 

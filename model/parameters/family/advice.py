@@ -32,14 +32,21 @@ _VARIABLES: Final = (
 _DECLARATIONS: Final = ("variable", "scalar", "change_variable")
 
 
+class Correctable(str):
+    """Why a parameter stays fixed, if it is enough to put ``line`` in place of the line ``at``."""
+
+    at: str
+    line: str
+
+
 def advice_on(use: Use, otherwise: str = _NUMBERS) -> str:
     """What to do about ``use``. Users cannot edit our own specs."""
     if use.kind is UseKind.UNTRACED:
         return "Run the proof in a process without them"
     if owner_of(use.at.file).is_shipped:
         return _LEAVE_FIXED
-    if corrected := _correction(use):
-        return corrected
+    if corrected := _corrected_line(use):
+        return f"Import by_size from model.language, and write `{corrected}`"
     if use.is_of_by_size:
         return _RESULTS
     if use.kind is UseKind.TYPE_TEST:
@@ -58,17 +65,21 @@ def advice_on_difference(opened: Sequence[str], plain: Sequence[str]) -> str:
 def brief_reason(use: Use) -> str:
     """Why a parameter stays fixed, with advice only if that is specific."""
     advice = "" if owner_of(use.at.file).is_shipped else advice_on(use, otherwise="")
-    return f"{use}. {advice}" if advice else str(use)
+    reason = f"{use}. {advice}" if advice else str(use)
+    if use.kind is not UseKind.UNTRACED and (line := _corrected_line(use)):
+        reason = Correctable(reason)
+        reason.at, reason.line = str(use.at), line
+    return reason
 
 
-def _correction(use: Use) -> str | None:
-    """If ``use`` is in a range or mapping that lacks `by_size`, then a sentence with the corrected line."""
+def _corrected_line(use: Use) -> str | None:
+    """If ``use`` is in a range or mapping that lacks `by_size`, then the corrected line."""
     line = linecache.getline(use.at.file, use.at.line).encode()  # columns count bytes
     ranges = [] if owner_of(use.at.file).is_shipped else [*_domains(use.at), *_mapped_lists(use.at)]
     for call in sorted(ranges, key=lambda call: -call.col_offset):
         start, stop = call.col_offset, call.end_col_offset
         line = b"%bby_size(lambda: %b)%b" % (line[:start], line[start:stop], line[stop:])
-    return f"Import by_size from model.language, and write `{line.decode().strip()}`" if ranges else None
+    return line.decode().strip() if ranges else None
 
 
 def _mapped_lists(at: Location) -> Iterator[ast.expr]:

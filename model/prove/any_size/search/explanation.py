@@ -108,8 +108,8 @@ class Explanation:
             blocked, advice = None, SIMPLIFY_IT
             if cause is not None and as_stop(cause).code is StopReason.WORK_LIMIT:
                 cause = None
-        reasons = [how, _DROPPED if dropped else None, cause]
-        self._answers.give_up(name, ", and ".join(filter(None, reasons)), blocked, advice)
+        why = f"{how}, and {_DROPPED}" if dropped else how
+        self._answers.give_up(name, f"{why}. The search ended early ({cause})" if cause else why, blocked, advice)
 
     def explain(self, name: str, cause: str | None) -> None:
         """Answer UNKNOWN for an open property, after looking for the step and the state at which its proof fails."""
