@@ -37,13 +37,14 @@ def no_such_command(name: str) -> str:
 
 
 def in_one_line(error: click.ClickException) -> str:
-    """Return click's message with a pointer to the command's help."""
+    """Return the message. Those of click get a pointer to the command's help, and ours have their own next step."""
+    if isinstance(error, click.NoSuchOption) and (advice := _instead_of_option(error)):
+        return f"This command has no option {error.option_name}. {advice}"
     message = " ".join(error.format_message().split())
-    if isinstance(error, click.NoSuchOption):
-        advice = _instead_of_option(error)
-        message = f"This command has no option {error.option_name}. {advice}" if advice else message
-    where = error.ctx.command_path if isinstance(error, click.UsageError) and error.ctx is not None else None
-    return message if where is None else f"{message} (see {where} --help)"
+    # click raises subclasses for nearly all of its errors, and our commands raise the plain class.
+    if isinstance(error, click.UsageError) and type(error) is not click.UsageError and error.ctx is not None:
+        return f"{message} (see {error.ctx.command_path} --help)"
+    return message
 
 
 def _instead_of_option(error: click.NoSuchOption) -> str:

@@ -5,7 +5,7 @@ from typing import Final
 
 from gangproof.output.document import Block, Code, Details, Hint, Lines, Medium, Only, Section, Status, Table
 from gangproof.runtime.english import counted
-from model.language.terms.properties import NO_FAULT
+from model.language.terms.properties import BUILT_IN, NO_FAULT
 from model.results.basis import Basis
 from model.results.display.runs import run_of
 from model.results.exclusion import Exclusion
@@ -128,21 +128,23 @@ def others_text(properties: Sequence[PropertyVerdict]) -> Block:
 
 
 def others_hold_text(properties: Iterable[PropertyVerdict], main: Sequence[MainVerdict]) -> Block:
-    """Name or count the properties that hold and have no row among the ``main`` ones."""
+    """Count the properties that hold and have no row among the ``main`` ones."""
     in_table = {verdict.name for verdict in main}
     names = [result.name for result in properties if result.outcome is Outcome.HOLDS and result.name not in in_table]
     return holding_text(names, are_others=bool(in_table))
 
 
 def holding_text(names: Iterable[str], where: str = "", *, are_others: bool = True) -> Block:
-    """Say that these properties hold, perhaps ``where``. ``are_others`` says that the answer has named further ones."""
-    shown = without_fault_checks(names)
-    if len(shown) > _MAX_NAMED:
-        count = f"{len(shown)} {'other ' * are_others}properties hold{where}"
-        return f"{count}." if where else Hint(count, command=_HOW_TO_LIST)
-    if len(shown) > 1:
-        return f"These {'other ' * are_others}properties hold{where}: {listed(shown)}."
-    return f"The property {shown[0]} holds{where}." if shown else ""
+    """Count these properties, which hold, perhaps ``where``. The figure must match the spec, so no built-in one counts.
+
+    ``are_others`` says that the answer has named further properties.
+    """
+    count = sum(name not in BUILT_IN for name in names)
+    other = "other " if are_others else ""
+    holding = counted(count, f"{other}property holds", f"{other}properties hold")
+    if not count:
+        return ""
+    return f"{holding}{where}." if where else Hint(holding, command=_HOW_TO_LIST)
 
 
 def warning_lines(warnings: Iterable[str]) -> Lines:

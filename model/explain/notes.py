@@ -15,7 +15,7 @@ from typing import Final
 from model.explain.decisions import Part, pick_of
 from model.explain.edits import CHANGED
 from model.explain.facts import Fact
-from model.language import Action
+from model.language import Action, Const, Symbol
 from model.results.story import Reason, marked
 from model.results.trace import NamedState, is_generated, named_state, show
 from model.semantics import Semantics
@@ -131,6 +131,11 @@ def _tests_text(action: Action, tests: list[Fact]) -> str:
     return marked(f"{opening}{'; '.join(texts)}", CHANGED if is_changed else "")
 
 
+def _is_evident(fact: Fact) -> bool:
+    """Whether it compares only the step's own numbers with literals, so that it would read "1 = 1"."""
+    return bool(fact.sides) and all(isinstance(side, Symbol | Const) for side in fact.sides)
+
+
 def _without_repeats(action: Action, parts: list[Part]) -> Iterator[Part]:
     """Drop the facts that an earlier part has stated, and keep only a few of the others in each part.
 
@@ -141,7 +146,7 @@ def _without_repeats(action: Action, parts: list[Part]) -> Iterator[Part]:
     for part in parts:
         new = []
         for fact in part.facts:
-            if (gist := fact.gist) not in told:
+            if (gist := fact.gist) not in told and not _is_evident(fact):
                 told.add(gist)
                 new.append(fact)
         inherited = [fact for fact in new if not fact.is_edit_of(action)]

@@ -3,7 +3,7 @@
 Beside a violation the reader needs little more, so the other properties are only named or counted:
 
     Also violated: deadlock_free. To see its run, add --property deadlock_free.
-    These other properties hold: within_quota and no_partial_gang.
+    12 other properties hold. To list all properties, add --verbose.
 
 A green answer has a table of the *main* properties, which the spec marks as its point. An UNKNOWN or VACUOUS one
 explains its first cause, and only names what follows from that. An empty string or block prints nothing.

@@ -42,10 +42,10 @@ _MAX_EDIT_LINES = 20
 _MAX_EDIT_LINES_IF_GREEN = 8
 """There the changed lines explain no fault."""
 _EFFECT_ON_RUNS = {
-    ("old", True): "rules out some runs",
-    ("old", False): "rules out no run",
-    ("new", True): "makes some new runs possible",
-    ("new", False): "makes no new run possible",
+    ("old", True): "forbids some runs",
+    ("old", False): "forbids no run",
+    ("new", True): "allows new runs",
+    ("new", False): "allows no new run",
 }
 """By a side, and by whether it has a run that the other lacks."""
 

@@ -92,7 +92,7 @@ def test_a_spec_with_a_slice_is_proved_through_it(capsys: pytest.CaptureFixture[
     assert run(["prove", "volcano", "--any-size", "capacity=3"]) == 0
     text = " ".join(capsys.readouterr().out.split())
     assert "about a slice of volcano" in text
-    assert "HOLDS for the slice of volcano: 8 properties are proved for any number of queues and jobs" in " ".join(
+    assert "HOLDS for the slice of volcano: 6 properties are proved for any number of queues and jobs" in " ".join(
         text.split()
     )
     assert "behaves like its slice is checked only at the sizes below" in " ".join(text.split())

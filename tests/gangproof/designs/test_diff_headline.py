@@ -145,14 +145,14 @@ def add_a_property(new):  # intended
         (add_a_property, False),
     ],
 )
-def test_a_change_without_effect_is_not_tested(edit, has_no_effect):
+def test_a_change_without_effect_is_reported(edit, has_no_effect):
     new = gangproof.vary(pool)
     edit(new)
     found = gangproof.diff(new)
     assert found.outcome is Outcome.HOLDS
     assert found.old.coverage.distinct_states == found.new.coverage.distinct_states
     assert found.effect.is_none == bool(found.warnings) == gangproof.to_json(found)["no_effect"] == has_no_effect
-    assert [text.count("not tested") for text in forms(found)] == [has_no_effect] * 2
+    assert [text.count("has no effect") for text in forms(found)] == [has_no_effect] * 2
 
 
 def test_another_range_is_no_effect_but_a_limit_that_binds_is_one():

@@ -1,5 +1,6 @@
 """`diff` on functions: in each scope, under the names of the functions, and with what is still violated."""
 
+import html
 import json
 
 import jsonschema
@@ -158,7 +159,7 @@ def test_the_command_names_the_scope_in_each_format(tmp_path, capsys):
     words = ["diff", f"{__file__}:no_quota", "--scopes"]
     assert cli.run([*words, "--html", str(page), "--junit", str(junit)]) == 1
     for text in (capsys.readouterr().out, page.read_text(encoding="utf-8"), junit.read_text(encoding="utf-8")):
-        assert "configuration tight_quota" in text
+        assert "configuration 'tight_quota'" in html.unescape(text)
     assert cli.run([*words, "--json"]) == 1
     answer = json.loads(capsys.readouterr().out)
     jsonschema.validate(answer, json.loads((FOLDER / "diff.json").read_text(encoding="utf-8")))

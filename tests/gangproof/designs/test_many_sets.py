@@ -247,7 +247,7 @@ def test_a_plain_diff_is_not_green_if_a_property_may_be_worse_in_a_scope():
 
     result = gangproof.diff(queue(1), queue(2))
     assert result.outcome == gangproof.diff(queue(1), queue(2), scopes=True).outcome == "unknown"
-    assert "configuration large" in str(result).lower()
+    assert "configuration 'large'" in str(result).lower()
     assert gangproof.diff(queue(1), queue(1))
 
 

@@ -100,7 +100,7 @@ def test_they_are_cases_for_pytest(tmp_path: Path) -> None:
         ),
         (
             "MUTANTS = (Mutant('x', '', 'one_at_a_time', toy, (), {'pods': 3}),)",
-            "mine.py: mutant x: there is no parameter 'pods'; there are apps",
+            "mine.py: mutant x: there is no parameter 'pods'. The parameters are apps",
         ),
     ],
 )

@@ -16,8 +16,8 @@ def test_the_command_reports_a_refinement(capsys: pytest.CaptureFixture[str]) ->
     assert run(["slice", "volcano", "capacity=3", "--verbose"]) == 0
     text = capsys.readouterr().out
     flat = " ".join(text.split())
-    assert re.match(r"spec: volcano \(.*?\) HOLDS: the spec volcano behaves like", flat)
-    assert "volcano_slice queues=2 jobs=2 size=3 minimum=2 capacity=3 drains=0." in flat
+    assert re.match(r"spec: volcano \(.*?\) HOLDS: the simplified version of volcano allows every step", flat)
+    assert "with queues=2 jobs=2 size=3 minimum=2 capacity=3 drains=0." in flat
     states, seen, steps, stutters = documented_refinement("volcano", "capacity=3")
     assert f"all {steps} steps in the {states} states" in flat
     assert f"{stutters} steps leave the slice unchanged. The slice has {seen} states." in flat
@@ -25,7 +25,7 @@ def test_the_command_reports_a_refinement(capsys: pytest.CaptureFixture[str]) ->
     assert re.search(r"^tried +a job may be popped any number of times$", text, re.MULTILINE)
     assert run(["slice", "volcano", "edition=current", "bind_failures=1"]) == 1
     text = capsys.readouterr().out
-    assert "\nVIOLATED: the spec volcano can do something" in text
+    assert "\nVIOLATED: volcano can take a step" in text
     assert "\n    turn[queue2, job2]: true -> false\n" in text
 
 

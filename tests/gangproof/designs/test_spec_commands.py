@@ -78,12 +78,12 @@ def test_explain_as_text_fits_80_columns(capsys: pytest.CaptureFixture[str]) -> 
     asked = ["--property", "no_starving_gangs", "--action", "allocate_placeholder(app1, node1)"]
     assert run(["explain", "yunikorn", "edition=design", "queues=two_leaves", *asked]) == 0
     lines = capsys.readouterr().out.splitlines()
-    assert "cannot happen after step 6" in lines[0]
+    assert "cannot happen after step 6" in lines[1]
     assert "= 5, which is more than quota = 4" in " ".join(" ".join(lines).split())
     assert max(map(len, lines)) <= 80
     assert run(["explain", "gang", "--state", "state[app1] == KILLED"]) == 0
     lines = capsys.readouterr().out.splitlines()
-    assert lines[0].startswith("REACHED: state[app1] == KILLED becomes true after 3 steps.")
+    assert lines[1].startswith("REACHED: state[app1] == KILLED becomes true after 3 steps.")
     assert max(map(len, lines)) <= 80
 
 
@@ -363,7 +363,9 @@ def test_prove_for_every_depth(capsys: pytest.CaptureFixture[str], toy: str) -> 
     assert (suffice["verdict"], suffice["k"]) == ("holds", 1)
     assert parsed["left_out"] == []
     assert run(["prove", toy]) == 0
-    assert "HOLDS: 4 properties are proved for one configuration" in capsys.readouterr().out
+    assert "slots_suffice and deadlock_free are proved for one configuration" in " ".join(
+        capsys.readouterr().out.split()
+    )
 
 
 @pytest.mark.extended

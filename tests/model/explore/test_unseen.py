@@ -81,9 +81,9 @@ def test_idle_steps_count_as_steps_and_are_reported() -> None:
     verdict = exploration.with_coverage()
     assert verdict["deadlock_free"].outcome is Outcome.HOLDS
     assert verdict["deadlock_free"].how == "all 9 states; in 1 of them every step changes nothing"
-    assert verdict.warnings[1].startswith("the action take can happen and change nothing. ")
+    assert verdict.warnings[1].startswith("the action take can happen without changing anything. ")
     assert [(each.idle, each.fired) for each in exploration.unseen.idle] == [(6, 18)]
-    assert verdict.warnings[0].startswith("after 4 steps, ")
+    assert verdict.warnings[0].startswith("the system can be stuck after 4 steps: ")
     assert "every possible step changes nothing" in verdict.warnings[0]
     stuck = exploration.unseen.stuck
     assert stuck is not None

@@ -142,7 +142,7 @@ def test_a_file_may_import_its_neighbours_and_leaves_the_path_as_it_was(tmp_path
 def test_values_may_be_python_values() -> None:
     assert build_spec("gang", {"quota": 2}).parameters["quota"] == 2
     assert build_spec(gang, {"apps": 3}).parameters["apps"] == 3
-    with pytest.raises(SpecLoadError, match=r"gang: there is no parameter 'app'; there are apps, size, nodes"):
+    with pytest.raises(SpecLoadError, match=r"gang: there is no parameter 'app'\. Did you mean apps\? .* size, nodes"):
         build_spec(gang, {"app": 3})
 
 
@@ -182,7 +182,7 @@ def test_a_file_of_several_functions_asks_which(user: str) -> None:
 @pytest.mark.parametrize(
     ("assignment", "said"),
     [
-        ("thing=3", "there is no parameter 'thing'; there are things, mood, flag, each"),
+        ("thing=3", "there is no parameter 'thing'. Did you mean things? The parameters are things, mood, flag, each"),
         ("things", "expected NAME=VALUE, found 'things'"),
         ("things=", "things must be an integer, not ''"),
         ("things=two", "things must be an integer, not 'two'"),

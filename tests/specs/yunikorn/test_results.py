@@ -251,7 +251,7 @@ def test_a_larger_quota_for_four_gangs() -> None:
         (["queues=two_leaves", "leaf_quota=5"], "leaf_quota must be at most quota, which is 4; found 5"),
         (["gate=open"], "yunikorn: gate must be one of none, fits, reserves, not 'open'"),
         (["reject_fair=maybe"], "yunikorn: reject_fair must be true or false, not 'maybe'"),
-        (["quotas=4"], "there is no parameter 'quotas'; there are edition, apps, size, nodes, capacity, queues, "),
+        (["quotas=4"], "The parameters are edition, apps, size, nodes, capacity, queues, "),
     ],
 )
 def test_a_bad_parameter_is_reported(assignments: list[str], message: str) -> None:

@@ -174,7 +174,7 @@ def with_few_elements(jobs: int = 1, queues: int = 1, quota: int = 2, is_joint: 
 
 
 @pytest.mark.extended(cases=1)
-@pytest.mark.parametrize(("is_joint", "word"), [(True, "and"), (False, "or")])
-def test_the_answer_claims_two_sizes_together_only_if_they_were_searched_together(is_joint, word):
+@pytest.mark.parametrize(("is_joint", "limit"), [(True, ""), (False, " (but not at once)")])
+def test_the_answer_claims_two_sizes_together_only_if_they_were_searched_together(is_joint, limit):
     result = gangproof.check(with_few_elements, draws=60, is_joint=is_joint)
-    assert result.draws.how_far == f" with up to 2 jobs {word} 2 queues"
+    assert result.draws.how_far == f" with up to 2 jobs and 2 queues{limit}"

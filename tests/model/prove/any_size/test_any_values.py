@@ -370,7 +370,7 @@ def test_a_size_that_cannot_be_opened_stays_fixed_unless_it_is_named() -> None:
 
     found = family(build)
     assert (found.sizes, list(found.fixed_sizes)) == ({}, ["jobs"])
-    with pytest.raises(Unreadable, match="jobs is used as a number"):
+    with pytest.raises(Unreadable, match="jobs is needed as a fixed number"):
         family(build, "jobs,quota")
 
 
