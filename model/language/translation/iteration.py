@@ -150,8 +150,14 @@ def expect_no_none_among(items: Iterable[Item]) -> None:
 
 
 def expect_comparable(items: Sequence[Item], item: Item, key: Any) -> None:
-    """Call this for the ``key`` of one of ``items``. Python compares it, and so refuses None, unless it is alone."""
-    if is_none(key) is not False:
+    """Call this for the ``key`` of one of ``items``. Python compares it, and so refuses None, unless it is alone.
+
+    Whether Python comes to a later part of a tuple depends on how it sorts, so no part may be None.
+    """
+    if is_tuple(key):
+        for part in key:
+            expect_comparable(items, item, part)
+    elif is_none(key) is not False:
         with supposing(ordered("<", 1, length(items))), for_item(item):
             expect_not_none(key)
 

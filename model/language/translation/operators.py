@@ -19,6 +19,7 @@ from model.language.terms.sorts import is_sort
 from model.language.terms.types import BOOL, EnumType
 from model.language.terms.variables import Scalar, Table, VariableBase
 from model.language.translation import items
+from model.language.translation.checks import stop_at_first
 from model.language.translation.comparisons import as_number, equal, identical, is_symbolic, ordered, truth
 from model.language.translation.compiling import translated
 from model.language.translation.conditions import Condition, both, negation
@@ -173,8 +174,18 @@ def _contains(container: Any, wanted: Any) -> Any:
     if type(container) is range and container.step == 1 and is_symbolic(wanted):
         return both(ordered("<=", container.start, wanted), ordered("<", wanted, container.stop))
     if is_symbolic((container, wanted)) or is_sort(container):
-        return items.contains(items_of(container), wanted)
+        return _search(container, wanted)
     return wanted in container
+
+
+def _search(values: Any, wanted: Any) -> Condition:
+    """Python runs a generator only up to the first match, and so meets no error after that."""
+    needs = current().needs
+    first_need = len(needs)
+    found = items_of(values)
+    if len(needs) > first_need:
+        stop_at_first(needs[first_need:], [item.where(truth(equal(item.value, wanted))) for item in found])
+    return items.contains(found, wanted)
 
 
 def unary(name: str, operand: Any) -> Any:

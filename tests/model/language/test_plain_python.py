@@ -265,6 +265,7 @@ WITH_A_SEQUENCE = {
 }
 _SIZES = "sizes = [held[j] for j in Job if held[j] > 1]\n"
 MAY_RAISE = {
+    "a search that stops early": "free.next = int(6 in (6 // (held[j] % 3) for j in Job))",
     "a value that only one branch uses": _SIZES + "least = min(sizes)\nif sizes:\n    free.next = least",
     "a value that nothing uses": "first = next(j for j in Job if held[j] > 1)\nheld[a] = free or 1",
     "a value before its guard": "size = need[holder]\nrequire(holder is not None)\nfree.next = size or 1",
@@ -386,6 +387,7 @@ def test_what_cannot_be_translated_is_an_error_in_its_line(body):
         "held[a] = {0: 1, 1: 1, 2: 2}[free]",
         "assert (holder is None) == (free < 3)",
         "held[a] = 6 // (0 if free == 3 else need[a])",
+        "line = sorted(Job, key=lambda j: (1, None if free == 3 else need[j]))\nheld[a] = 1",
         "if free < 3:\n    amount = 1\nheld[a] = amount",
         "for j in Job:\n    held[j] = free\n    assert held[a] < 3",
     ],
