@@ -306,9 +306,9 @@ class Support:
         general = self._caveats.get("", ())
         return next((doubt_from(each) for each in general if each.code is CaveatCode.RELEASE_UNCOMPARED), None)
 
-    def started_by_release(self, names: Iterable[str]) -> Diagnostic | None:
-        """Return why the user's release may start one of these gangs, which stay pending in the model."""
-        caveats = (caveat for name in names for caveat in self._caveats.get(name, ()))
+    def started_by_release(self, name: str) -> Diagnostic | None:
+        """Return why the user's release may start a gang that stays pending in the model."""
+        caveats = self._caveats.get(name, ())
         return next((doubt_from(each) for each in caveats if each.code is CaveatCode.RELEASE_ADMITS), None)
 
     def quota_doubts(self) -> Iterator[Diagnostic]:

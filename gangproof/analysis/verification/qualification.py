@@ -154,14 +154,23 @@ def _against_violation(result: Result, analysis: Analysis, budget: Budget) -> Di
         # A gang that is already below its minimum is a fact under any release.
         is_fact = result.question is Question.BELOW_MINIMUM and any(each.in_snapshot for each in violations)
         release = None if is_fact else analysis.support.uncompared_release()
-        doubts = (release or _started_by_release(each, analysis) or pools.against(each) for each in violations)
+        doubts = (
+            release or _started_by_release(each, result.question, analysis) or pools.against(each)
+            for each in violations
+        )
     first = next(doubts, None)
     return first if first and all(doubts) else None
 
 
-def _started_by_release(found: Violation, analysis: Analysis) -> Diagnostic | None:
-    """A gang that starts whole is in no deadlock, and lacks no pods, unless it has been stuck all along."""
-    return None if found.in_snapshot else analysis.support.started_by_release(found.reasons)
+def _started_by_release(found: Violation, question: Question, analysis: Analysis) -> Diagnostic | None:
+    """Return why the user's release may avoid a future violation, by starting whole what the model starts in part."""
+    if found.in_snapshot:
+        return None
+    doubts = [analysis.support.started_by_release(name) for name in found.reasons]
+    # A deadlock needs each of its gangs, but any one gang below its minimum is a violation.
+    if question is Question.BELOW_MINIMUM and not all(doubts):
+        return None
+    return next(filter(None, doubts), None)
 
 
 def _narrowed(support: Support, jobs: SeparateJobs, name: str, analysis: Analysis) -> Support:

@@ -237,6 +237,24 @@ def test_a_gang_is_stuck_in_a_fragmented_rack_only_if_the_release_is_known(file,
     assert [result.verdict for result in results] == [verdict, verdict]
 
 
+@pytest.mark.extended
+def test_a_gang_that_every_release_leaves_short_is_a_violation_beside_an_uncertain_one(file):
+    nodes = [node(name, cpu=cpu, rack=name[0], pool="a") for name, cpu in {"a1": 6, "a2": 2, "b1": 4, "b2": 5}.items()]
+    uncertain = job("a", pods=2, annotations={"kueue.x-k8s.io/podset-required-topology": "rack"})
+    flavor = {"name": "z", "resources": [{"name": "cpu", "nominalQuota": 8}]}
+    spec = {"namespaceSelector": {}, "resourceGroups": [{"coveredResources": ["cpu"], "flavors": [flavor]}]}
+    other_pool = [
+        node("z1", cpu=6, pool="z"),
+        node("z2", cpu=2, pool="z"),
+        kueue_object("ResourceFlavor", "z", {"nodeLabels": {"pool": "z"}}),
+        kueue_object("ClusterQueue", "z", spec),
+        kueue_object("LocalQueue", "z", {"clusterQueue": "z"}),
+        job("b", pods=2, labels={"kueue.x-k8s.io/queue-name": "z"}),
+    ]
+    cluster = gangproof.load(file(*nodes, *racks(), uncertain, *other_pool)).cluster
+    assert verify(cluster, questions=[Question.BELOW_MINIMUM]).results[0].verdict is Verdict.VIOLATED
+
+
 def version_label(version):
     labels = {"app.kubernetes.io/name": "kueue", "app.kubernetes.io/version": version}
     return obj("v1", "ConfigMap", "kueue-version", {"labels": labels})
