@@ -83,7 +83,7 @@ def proof_of(spec):
     return gangproof.prove(spec, only="deadlock_free", any_values=True)["deadlock_free"].outcome
 
 
-@pytest.mark.extended(only=["cycle"])
+@pytest.mark.extended
 @pytest.mark.parametrize("as_cycle", [False, True], ids=["steps", "cycle"])
 def test_a_retry_at_one_rare_value_earns_no_proof(as_cycle):
     wrong = retrying(is_wrong=True, as_cycle=as_cycle)

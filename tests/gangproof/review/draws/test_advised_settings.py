@@ -22,7 +22,7 @@ def effect(tmp_path, before, after, jobs=()):
     return OrdinaryWork(own, old, Drawer(old, seed=0)).effect(new, changed if jobs else None)
 
 
-@pytest.mark.slow
+@pytest.mark.extended
 def test_a_limit_that_one_service_uses_up_is_not_advised(tmp_path):
     result = gangproof.review_cluster(saved(tmp_path, made.shared_parent()), draws=4, fixes=tmp_path / "fixes")
     search = result.draws.breaking.settings

@@ -120,7 +120,7 @@ def apply_every_fix(source, tmp_path, capsys, seconds=600):
     return " ".join(changes)
 
 
-@pytest.mark.extended(only=["volcano", "kueue"])
+@pytest.mark.extended
 @pytest.mark.parametrize(
     "form", ["block.yaml", *(pytest.param(each, marks=pytest.mark.slow) for each in list(FORMS)[1:])]
 )

@@ -34,7 +34,7 @@ def spread_cluster():
     return [*nodes, obj(KUEUE, "ResourceFlavor", "f"), *team("vision"), *team("nlp"), *jobs]
 
 
-@pytest.mark.slow
+@pytest.mark.extended
 def test_no_offered_fix_leaves_its_violation_in_place(tmp_path):
     with step_clock():
         problems = find_fixes(saved(tmp_path, spread_cluster()), skip_waiting=True).problems
