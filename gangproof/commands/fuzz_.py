@@ -71,7 +71,7 @@ _OF_DRIVER = ("spec", "driver", "inputs", "draws", "ignore", "replay")
         "failure.json, on failure]"
     ),
 )
-@click.option("--verbose", is_flag=True, help="With --driver, also print the statistics of the test.")
+@click.option("--verbose", is_flag=True, help="Also print the test's statistics, or the rules that it leaves out.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(parameters: tuple[str, ...], as_json: bool, verbose: bool, **options: Any) -> int:
     """Test a scheduler on random clusters, or against a spec.
@@ -95,7 +95,9 @@ def command(parameters: tuple[str, ...], as_json: bool, verbose: bool, **options
             raise UsageError(f"`{name}` cannot be combined with `{'policy' if has_policy else 'driver'}`")
     if has_policy and parameters:
         raise UsageError(f"unexpected argument {parameters[0]!r}; a policy takes --option NAME=VALUE")
-    return _test_policy(as_json, options) if has_policy else _test_driver(parameters, as_json, verbose, **options)
+    if has_policy:
+        return _test_policy(as_json, verbose, options)
+    return _test_driver(parameters, as_json, verbose, **options)
 
 
 def _guessed(spec: str | None, words: tuple[str, ...]) -> str:
@@ -133,7 +135,7 @@ def _test_driver(
     return result.exit_status
 
 
-def _test_policy(as_json: bool, options: dict[str, Any]) -> int:
+def _test_policy(as_json: bool, verbose: bool, options: dict[str, Any]) -> int:
     from gangproof.placements.fuzz.api import contents, saved
     from gangproof.placements.policy_grid import one_setting
 
@@ -144,7 +146,7 @@ def _test_policy(as_json: bool, options: dict[str, Any]) -> int:
             result = saved(result, _unused_name(functools.partial(contents, result)))
         except FileError as error:
             warn([error])
-    print_result(result, as_json, options=options["options"], properties=options["properties"])
+    print_result(result, as_json, options=options["options"], properties=options["properties"], verbose=verbose)
     return result.exit_status
 
 

@@ -28,7 +28,13 @@ from gangproof.review.build import PROBLEM_CAVEATS, Review
 from gangproof.review.causes import by_outlook, outlook_in_words, samples_in_words
 from gangproof.review.details import details, first_lines
 from gangproof.review.difference import Changes
-from gangproof.review.draws.answer import coverage_blocks, draws_headline, setting_blocks, workload_blocks
+from gangproof.review.draws.answer import (
+    coverage_blocks,
+    draws_headline,
+    refusal_blocks,
+    setting_blocks,
+    workload_blocks,
+)
 from gangproof.review.effects import doubt_list, effect_list, is_about_answer, paragraphs
 from gangproof.review.fixes.report import fix_lines, fix_sentences
 from gangproof.review.loops import loops_clause
@@ -39,6 +45,7 @@ from gangproof.review.record import ReviewRecord
 from gangproof.review.summary import cluster_in_words, headline, placement_summary
 from gangproof.runtime.english import counted, plural
 from reference.cluster import Caveat, Cluster
+from reference.cluster.features import Feature
 from reference.errors import one_line, series
 
 _MAX_LINES: Final = 35
@@ -131,10 +138,17 @@ def _short(
     questions = open_questions(review, found)[: None if verbose else max(count - len(found), 0)]
     yield Lines([_problem(question) for question in questions])
     explained = {gang for question in questions for gang in question.gangs[:1]}  # only the first gets its cause
+    fixes: list[Block] = []
     if is_about_input:
-        yield Only(Medium.TERMINAL, list(_fixes(review, found, count, verbose, Medium.TERMINAL)))
-        yield Only(~Medium.TERMINAL, list(_fixes(review, found, count, verbose=True, medium=Medium.COMMENT)))
+        fixes += [
+            Only(Medium.TERMINAL, list(_fixes(review, found, count, verbose, Medium.TERMINAL))),
+            Only(~Medium.TERMINAL, list(_fixes(review, found, count, verbose=True, medium=Medium.COMMENT))),
+        ]
+    # A fix follows what it fixes. Without a problem, that is a gang that waits.
+    is_for_problem = bool(found or questions)
+    yield from fixes if is_for_problem else ()
     yield from () if own else setting
+    yield from refusal_blocks(draws) if draws else ()
     yield from _verdicts(review, found, explained)
     if draws:
         yield from coverage_blocks(draws, cluster_in_words(review), verbose=verbose)
@@ -142,6 +156,7 @@ def _short(
         named = {gang for problem in (*found[:count], *questions) for gang in problem.gangs}
         yield Lines([paragraphs(_outlooks(review, named)), one_line(placement_summary(review))])
         yield Lines(list(_loss(review)))
+    yield from () if is_for_problem else fixes
     yield paragraphs(_notes(review, notes, explained))
 
 
@@ -212,6 +227,7 @@ def _verdicts(review: Review, found: Sequence[ReportedProblem], explained: Colle
     """Yield the table of checks, and the findings of lint. The cause of each ``explained`` gang stands above."""
     rows = []
     reason_doubts = {each.gang: each.reason_doubt for each in review.diagnoses}
+    may_lend_guarantees = any(caveat.subject == Feature.RESERVED.value for caveat in review.caveats)
     first_with_doubt: dict[Hashable, str] = {}
     for check in review.checks:
         remark, doubt = _remark(check.result, found), check.result.doubt
@@ -222,6 +238,8 @@ def _verdicts(review: Review, found: Sequence[ReportedProblem], explained: Colle
                 remark = f"as for '{first}'"
             elif gang in explained and (doubt.details["subject"] == CONTRADICTION or doubt == reason_doubts.get(gang)):
                 remark = f"see {gang} above"
+        if check.result.question is Question.QUOTA and check.result.verdict is Verdict.HOLDS and may_lend_guarantees:
+            remark = "not checked: whether guarantees stay free"
         rows.append((check.title, Status(check.word.upper()), one_line(remark)))
     rows += [(result.question.title, Status("NOT CHECKED"), one_line(result.summary)) for result in review.not_checked]
     yield Only(~Medium.COMMENT, [Table((), rows)])

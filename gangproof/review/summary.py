@@ -199,8 +199,10 @@ def _admission_summary(review: Review) -> str:
     who = "The scheduler" if review.is_own else policy_title(placed.policy)
     if placed.ray is not None:
         return launch_summary(placed.ray, who)
-    if _has_violation_in_other_order(review) and not _has_timeouts(review):
-        who = f"If it sees all gangs at once, {'the scheduler' if review.is_own else who}"
+    is_one_order = _has_violation_in_other_order(review) and not _has_timeouts(review)
+    if is_one_order:
+        who = "the scheduler" if review.is_own else who
+        who = f"In the simplest order of events, {who} sees all gangs at once and"
     text = f"{who} admits {len(placed.greedy.admitted):,} of {counted(len(placed.cluster.applications), 'gang')}"
     if placed.cluster.on_hold():
         text += " that are not on hold"
@@ -208,6 +210,8 @@ def _admission_summary(review: Review) -> str:
         text += " after placeholder timeouts"
     elif not placed.proviso:
         text += " now"
+    if is_one_order and not (placed.falls_short or placed.gap):  # praise would seem to contradict the violation
+        return f"{text}, {placed.proviso}." if placed.proviso else f"{text}."
     verdict = "which is the best possible"
     if placed.result and placed.result.losses and placed.result.losses.may_have_loss:
         verdict = "which is optimal by the chosen objective"

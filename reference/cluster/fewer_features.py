@@ -53,7 +53,7 @@ def reduce_to(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cl
     share of a device becomes a whole device.
     """
     lost = _lost(features(cluster), known)
-    notes = {feature: _note(feature, who) for feature in Feature if feature in lost}
+    notes = {feature: _note(feature, who, cluster) for feature in Feature if feature in lost}
     if Feature.COMPOSITE in lost and (gangs := _with_composite_rules(cluster)):
         notes[Feature.COMPOSITE] += f". This concerns {sample(gangs)}"
     return _without(cluster, lost), tuple(notes.values())
@@ -83,7 +83,7 @@ def reduce_with_caveats(cluster: Cluster, known: frozenset[Feature], who: str) -
         if not users[Feature.COMPOSITE]:
             del users[Feature.COMPOSITE]
     caveats = (
-        Caveat(feature.value, _note(feature, who), gang, effects=Effect.ASSUMES)
+        Caveat(feature.value, _note(feature, who, cluster), gang, effects=Effect.ASSUMES)
         for feature, gangs in users.items()
         for gang in gangs or [""]
     )
@@ -154,16 +154,17 @@ def _without_shares(cluster: Cluster) -> Cluster:
     )
 
 
-def _note(feature: Feature, who: str) -> str:
+def _note(feature: Feature, who: str, cluster: Cluster) -> str:
     if feature is Feature.SHARES:
         effect = ", which affects no other result" if who == SOLVER else ""  # a policy may gain by it
         return f"{who} ignores the {feature.value} when it places gangs{effect}"
     if feature is Feature.RESERVED:
         effect = "may let other queues use what a queue has reserved"
         if who == "volcano":
+            names = [queue.name for queue in cluster.queues if not queue.reserved.is_zero()]
             return (
-                "Volcano may let several queues together use the guarantee of another queue, because it checks each "
-                "queue only on its own"
+                f"other queues may take what is guaranteed to {sample(names)}, because Volcano limits each of them, "
+                "but not their sum"
             )
         return f"{who} {effect}" + ("" if "volcano" in who else " (such as by a lendingLimit)")
     return f"{who} does not support {feature.value}: {_CONSEQUENCES[feature]}"

@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 
 from gangproof.runtime.english import plural
 from reference.cluster import EvictionRule, Placement, Reason, ReasonCode
-from reference.cluster.reasons import clauses
+from reference.cluster.reasons import clauses, prefixed
 from reference.dynamics.controllers import Controllers
 from reference.dynamics.cycle import Cycle
 from reference.dynamics.events import Event, Step, binding, listed
@@ -137,4 +137,5 @@ def _below_minimum(before: State, after: State, names: Iterable[str], cycle: Cyc
                 yield name, reason.with_gang_subject()
         else:
             cause = Reason.of(cycle.placement.pending.get(name, "its other pods do not exist yet"))
-            yield name, Reason(clauses(size, cause), cause.code, **cause.details).with_gang_subject()
+            why = prefixed("it ", cause) if cause.has_gang_subject else cause
+            yield name, Reason(clauses(size, why), cause.code, **cause.details).with_gang_subject()

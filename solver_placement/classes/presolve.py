@@ -8,7 +8,18 @@ import functools
 from collections import Counter
 from collections.abc import Container, Mapping, Sequence
 
-from reference.cluster import Application, Cluster, Constraints, Queue, Reason, ReasonCode, Resources, TaskGroup, total
+from reference.cluster import (
+    PODS,
+    Application,
+    Cluster,
+    Constraints,
+    Queue,
+    Reason,
+    ReasonCode,
+    Resources,
+    TaskGroup,
+    total,
+)
 from reference.cluster.amounts import resource_name, show
 from solver_placement.classes.accounts import Accounts
 from solver_placement.classes.kinds import NodeKind
@@ -141,6 +152,12 @@ def _fit(group: TaskGroup, kind: NodeKind) -> int:
 
 def _why_no_node(group: TaskGroup, kinds: Sequence[NodeKind], system: str) -> str:
     """Count the reasons for which the nodes reject a pod that fits none of them."""
+    if kinds and all(kind.node.admits(group.constraints) for kind in kinds):
+        for r, asked in group.pod_resource.items():
+            most = max(UNLIMITED if (free := kind.free.get(r, 0)) is None else free for kind in kinds)
+            if most < asked and r != PODS:
+                amount = f"more than {show(r, most)}" if most else "any"
+                return f"it needs {show(r, asked)} {resource_name(r, system)}, but no node has {amount} free"
     why: Counter[str] = Counter()
     for kind in kinds:
         short = (

@@ -53,11 +53,16 @@ _FAULTS: dict[Rule | Check, str] = {
     Check.NEVER_RETRIED: "forgets a waiting gang",
 }
 """What the policy does if it breaks a rule."""
+_HOW_WELL = "How well the policy packs (a loss is no violation, and the counts can overlap):"
 _BEYOND_RESOURCES = {rule.value for rule in (Rule.QUEUE_MAXIMUM, Rule.MAX_APPLICATIONS, Rule.NODE_CONSTRAINT)}
 
 
 def fuzz_document(
-    result: FuzzRecord, *, options: Mapping[str, object] | None = None, properties: Sequence[str] = ()
+    result: FuzzRecord,
+    *,
+    options: Mapping[str, object] | None = None,
+    properties: Sequence[str] = (),
+    verbose: bool = False,
 ) -> Iterator[Block]:
     """Yield the outcome, and the failing cluster or the worst gap. The arguments complete the command to reproduce."""
     first, _, log = _headline(result).partition("\n")
@@ -65,7 +70,7 @@ def fuzz_document(
     if result.failure is None:
         yield from _accepted(result)
         yield from _losses(result)
-        yield from _notes(result)
+        yield from _notes(result, verbose)
         return
     yield from _failure(result, result.failure)
     if result.file and (result.trace_file or not result.trace):
@@ -109,7 +114,7 @@ def _losses(result: FuzzRecord) -> Iterator[Block]:
     witness = result.gap.witness if result.gap else None
     gaps = [_gap_sentence(result.gap)] if result.gap else []
     if result.packing and result.packing.compared:
-        yield Lines([_comparison_sentence(result.packing), Bullets([*_packing_sentences(result.packing), *gaps])])
+        yield Lines([_HOW_WELL, Bullets([*gaps, *_packing_sentences(result.packing)])])
     else:
         yield from gaps
     if smallest:
@@ -171,27 +176,21 @@ def _gap_sentence(gap: Gap) -> str:
     if not gap.suboptimal:
         return f"The policy starts as much as the best possible placement in all {sample} that were compared."
     return (
-        f"In {gap.suboptimal:,} of {sample}, more would start if the order of the gangs could change too. "
-        f"Counting gangs by their weight, the policy starts {percent(gap.mean)} fewer than the best possible "
-        f"placement on average, and {percent(gap.worst)} fewer at worst."
-    )
-
-
-def _comparison_sentence(packing: Packing) -> str:
-    return (
-        "To measure how well the policy packs, gangproof compared it with the best possible placement in "
-        f"{packing.compared:,} of the clusters. A loss there is no violation."
+        f"In {gap.suboptimal:,} of {sample}, it starts less than the best possible placement. "
+        f"Over all {gap.compared:,}, it falls short by {percent(gap.mean)} on average and {percent(gap.worst)} at "
+        "worst. Some of the random gangs count as several."
     )
 
 
 def _packing_sentences(packing: Packing) -> Iterator[str]:
     """Yield how often better packing would start more, or other gangs."""
+    sample = counted(packing.compared, "cluster")
     if not (packing.with_packing_loss or packing.with_passed_over):
-        yield "A better choice of nodes would not start more work in any of them."
+        yield f"A better choice of nodes would not start more work in any of {sample}."
         return
     assumed = " That assumes that the policy takes gangs in order of submission." if packing.is_order_assumed else ""
-    yield f"In {packing.with_packing_loss:,} of them, a better choice of nodes would start more work."
-    yield f"In {packing.with_passed_over:,}, the policy passed over a gang that could have started.{assumed}"
+    yield f"In {packing.with_packing_loss:,} of {sample}, a better choice of nodes alone would start more work."
+    yield f"In {packing.with_passed_over:,} of {sample}, it passes over a gang that could start.{assumed}"
 
 
 def _packing_witness_sentence(witness: PackingWitness) -> str:
@@ -211,7 +210,7 @@ def _packing_witness_sentence(witness: PackingWitness) -> str:
     )
 
 
-def _notes(result: FuzzRecord) -> Iterator[str]:
+def _notes(result: FuzzRecord, verbose: bool) -> Iterator[Block]:
     """Yield what a pass does not cover."""
     if result.declared_partial:
         clusters = counted(result.declared_partial, "cluster")
@@ -234,8 +233,12 @@ def _notes(result: FuzzRecord) -> Iterator[str]:
             "cordons, limits on pods per node, priorities, partly placed gangs, and all optional features."
         )
     elif untested and not result.exhaustive and not is_external(result.policy):
-        rules = series([each.value for each in untested], len(untested))
-        yield f"The test leaves out the rules that {result.policy} does not support: {rules}."
+        opening = f"The test leaves out {counted(len(untested), 'optional rule')} that {result.policy} does not support"
+        rules = Bullets([each.value for each in untested])
+        if verbose or len(untested) <= 2:
+            yield Lines([f"{opening}:", rules])
+        else:
+            yield Hint(opening, command="To list them, add --verbose", python="They are in `untested`")
     elif untested and not result.exhaustive:
         names = [f"{each.name.lower()} ({each.value})" for each in untested]
         yield (

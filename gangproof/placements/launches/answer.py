@@ -117,7 +117,7 @@ def best_launches_summary(result: PlaceRecord, launches: Launches) -> Iterator[B
     admitted = f"the best placement{found} starts {len(result.placement.admitted):,} of {gangs}."
     if not result.weight_proven:
         admitted += f" Another placement may start up to {result.bound:,}."
-    lines = [f"New nodes to launch: {_nodes(launches) or 'none'}"]
+    lines = [f"New nodes to launch: {nodes_by_type(launches.nodes) or 'none'}"]
     if launches.cost is not None:
         lines.append(f"Cost: {_number(launches.cost)}")
     if unproved := [phase.name for phase in result.phases if not phase.proven]:
@@ -186,6 +186,11 @@ def _described(launches: Launches) -> str:
     if amounts:
         text += f" with {' and '.join(amounts)}"
     return text if launches.cost is None else f"{text} for {_number(launches.cost)}"
+
+
+def nodes_by_type(counts: Mapping[str, int]) -> str:
+    """Count new nodes. A type is often named after a resource, so "2 gpu" alone would read as an amount."""
+    return ", ".join(f"{count:,} of type {name}" for name, count in counts.items())
 
 
 def _nodes(launches: Launches) -> str:

@@ -6,7 +6,7 @@ from gangproof.output.document import Block, Details, Headline, Hint, Lines, Tab
 from gangproof.output.json_views import DIAGNOSTICS, At, View, each
 from gangproof.output.text import percent
 from gangproof.placements.json import MOVE, PHASE, SNAPSHOT, SOLUTION, SnapshotSummary, owned_pending, summarise
-from gangproof.placements.launches.answer import best_launches_summary, doubt_notes
+from gangproof.placements.launches.answer import best_launches_summary, doubt_notes, nodes_by_type
 from gangproof.placements.place.record import PlaceRecord
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.placements.wording.nodes import node_figure
@@ -124,7 +124,7 @@ def _objectives(result: PlaceRecord) -> Iterator[str]:
     else:
         yield from _default_objectives(result)
     if result.launched:
-        yield "New nodes to launch: " + ", ".join(f"{count} {kind}" for kind, count in result.launched.items())
+        yield "New nodes to launch: " + nodes_by_type(result.launched)
 
 
 def _placed_snapshot(result: PlaceRecord) -> SnapshotSummary:

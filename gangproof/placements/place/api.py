@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from fractions import Fraction
-from typing import Any
+from typing import Any, Final
 
 import solver_placement
 from gangproof.inputs.job_table import objectives_for, with_table
@@ -19,8 +19,9 @@ from gangproof.runtime.arguments import check_choice, check_limits, fields_of, n
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from reference.cluster import Caveat, Cluster, Placement
-from reference.cluster.features import Feature
+from reference.cluster.features import Feature, features
 from reference.cluster.fewer_features import SOLVER, reduce_with_caveats
+from reference.errors import series
 from reference.framework.policy import with_gangs_on_hold
 from reference.parsing.pipes import pipes_read_once
 from solver_placement.comparison.baseline import decisive, with_guarantees
@@ -30,13 +31,19 @@ from solver_placement.objectives.names import DEFAULT
 from solver_placement.reservations import reservation_caveats
 from solver_placement.supported import READS, supported_features
 
+_PREFERENCES: Final = {
+    "priority": "the priorities of gangs",
+    "fairness": "fair shares",
+    "topology": "preferred topologies",
+}
+"""What a placement ignores without each objective of `READS`."""
+
 
 def _solve(
     cluster: Cluster, *, gangs: Sequence[str] = (), objectives: Sequence[str] = (), launch: bool = False, **options: Any
 ) -> solver_placement.Solution:
     """Place ``gangs``, by default all that wait. The result's cluster has a caveat for each rule that was ignored."""
     reduced, dropped = reduce_with_caveats(cluster, supported_features(objectives, launch=launch), SOLVER)
-    dropped = tuple(_with_objective_named(each, objectives) for each in dropped)
     if gangs:
         from solver_placement.explain import waiting_gang
 
@@ -47,22 +54,38 @@ def _solve(
     elif with_guarantees(reduced) is not reduced:  # what they leave depends on the size of the cluster
         dropped += (Caveat("guarantee", "with new nodes, the solver ignores the guarantees of other queues"),)
     solution = solver_placement.solve(reduced, objectives=objectives, launch=launch, **options)
+    dropped = _with_objectives_named(dropped, objectives, solution)
     answered = replace(solution.cluster, caveats=(*cluster.caveats, *dropped, *reservation_caveats(reduced)))
     return replace(solution, cluster=answered, placement=with_gangs_on_hold(reduced, solution.placement))
 
 
-def _with_objective_named(caveat: Caveat, objectives: Sequence[str]) -> Caveat:
-    """A preference that some objective reads is left out by the caller's choice, and is not unsupported."""
-    for name, features in READS.items():
-        if Feature(caveat.subject) in features:
-            earlier = without_resource(decisive(objectives or DEFAULT))
-            names = (name, *earlier) if name == "priority" else (*earlier, name)
-            text = (
-                f"this placement ignores the {caveat.subject}; to include that, set --objective (in Python, "
-                f"objectives) to `{','.join(names)}`"
-            )
-            return replace(caveat, text=text)
-    return caveat
+def _with_objectives_named(
+    caveats: Sequence[Caveat], objectives: Sequence[str], solution: solver_placement.Solution
+) -> tuple[Caveat, ...]:
+    """A preference that some objective reads is left out by the caller's choice, and is not unsupported.
+
+    The caveats of all such preferences get the same text, so that an answer has one note with one value to use.
+    """
+    readers = {feature.value: name for name, read in READS.items() for feature in read}
+    pointless = _pointless_objectives(solution)
+    kept = [each for each in caveats if readers.get(each.subject) not in pointless]
+    missing = [name for name in READS if any(readers.get(each.subject) == name for each in kept)]
+    if not missing:
+        return tuple(kept)
+    names = [*without_resource(decisive(objectives or DEFAULT)), *missing]
+    if "priority" in missing:
+        names.sort(key=lambda name: name != "priority")
+    ignored = series([_PREFERENCES[name] for name in missing])
+    text = f"this placement ignores {ignored}. To respect them, use --objective {','.join(names)}"
+    return tuple(replace(each, text=text) if each.subject in readers else each for each in kept)
+
+
+def _pointless_objectives(solution: solver_placement.Solution) -> tuple[str, ...]:
+    """If every gang starts, priorities decide nothing, and fair shares only the sizes of elastic gangs."""
+    if solution.placement.pending:
+        return ()
+    has_fixed_sizes = features(solution.cluster).isdisjoint({Feature.ELASTIC, Feature.COMPOSITE})
+    return ("priority", "fairness") if has_fixed_sizes else ("priority",)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

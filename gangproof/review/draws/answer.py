@@ -132,8 +132,7 @@ def setting_sentence(setting: TriedSetting) -> Block:
         result += f" For {setting.undecided:,} more, gangproof cannot tell whether the flaw remains."
     effects = [result]
     if setting.waits:
-        still_starts = f"{_played_work(setting.waits)} that started without the setting still starts."
-        effects.append(f"{still_starts} {_change_of_wait(setting.waits)}.")
+        effects.append(_side_effects(setting.waits))
     if setting.prices:
         effects.append(f"Price: {', and '.join(setting.prices)}.")
     effects += [f"Caution: {caution}" for caution in setting.cautions]
@@ -142,18 +141,16 @@ def setting_sentence(setting: TriedSetting) -> Block:
     return Lines([*_changes(label, setting.changes), Bullets(list(map(one_line, effects)))])
 
 
-def _played_work(waits: Waits) -> str:
-    if waits.is_own_work:
-        return "All work of the input"
-    return "In a simulation with a service, small jobs and gangs in each queue, all work"
-
-
-def _change_of_wait(waits: Waits) -> str:
-    condition = f"If each job runs for {_duration(waits.job_seconds)}"
+def _side_effects(waits: Waits) -> str:
+    work = "the input's work" if waits.is_own_work else "mixed work"
+    text = f"Side effects: in a simulation of {work}, everything that started before still starts"
     if waits.after == waits.before:
-        return f"{condition}, the mean wait of that work stays at {_duration(waits.before)}"
+        return f"{text}, with the same mean wait."
     verb = "rises" if waits.after > waits.before else "falls"
-    return f"{condition}, the mean wait of that work {verb} from {_duration(waits.before)} to {_duration(waits.after)}"
+    return (
+        f"{text}. If each job runs for {_duration(waits.job_seconds)}, the mean wait of that work {verb} from "
+        f"{_duration(waits.before)} to {_duration(waits.after)}."
+    )
 
 
 def write_setting(setting: TriedSetting, directory: Path, name: str) -> None:
@@ -185,15 +182,16 @@ def _refutation(setting: TriedSetting) -> Block:
     )
 
 
-def _refusal_blocks(draws: Draws) -> Iterator[Block]:
+def refusal_blocks(draws: Draws) -> Iterator[Block]:
+    """Yield the queues that have no quota for a request that most pods make, and the setting that adds it."""
     if not draws.refused_requests:
         return
     resources = " or ".join(sorted({name for names in draws.refused_requests.values() for name in names}))
     yield one_line(
         f"{'There is also a separate flaw. ' if draws.breaking else ''}"
-        f"No ordinary pod starts in {series(draws.refused_requests, _LISTED)}, because there is no quota for a pod "
-        f"that requests {resources}. To test the rest, gangproof used pods without such a request."
-        + ("" if draws.admitting_setting else " If your pods have one, add a quota for it.")
+        f"Pods that request {resources} never start in {series(draws.refused_requests, _LISTED)}, because there is no "
+        f"quota for that.{'' if draws.admitting_setting else ' If your pods do, add a quota.'} "
+        "The test used pods without such a request."
     )
     if setting := draws.admitting_setting:
         yield setting_sentence(setting)
@@ -202,7 +200,6 @@ def _refusal_blocks(draws: Draws) -> Iterator[Block]:
 
 def coverage_blocks(draws: Draws, cluster: str, *, verbose: bool = False) -> Iterator[Block]:
     """Yield what was tried for the ``cluster``, which is given in words, and what was undecided or left out."""
-    yield from _refusal_blocks(draws)
     lines: list[Block] = []
     if draws.tried and (verbose or not draws.breaking):
         lines += [

@@ -40,8 +40,23 @@ def fix_sentences(fix: Fix, *, verbose: bool = True) -> list[str]:
     cautions = [f"Caution: {each}" for each in fix.cautions]
     if cautions and not verbose:
         cautions = ["This fix has a caution. Read it with --verbose before you apply the fix."]
-    effects = (*_harms(fix), *_effects(fix), *_durability(fix), *_costs(fix), *cautions)
+    effects = (*_harms_and_effects(fix), *_durability(fix), *_costs(fix), *cautions)
     return [one_line(text) for text in (f"{capitalised(changes)}.", *effects)]
+
+
+def _harms_and_effects(fix: Fix) -> list[str]:
+    """If the only drawback is a timeout that the checks assume away, state both together."""
+    harms = list(_harms(fix))
+    is_only_timeout = len(harms) == 1 and {harm for _, harm in fix.harms} == {Harm.TIMES_OUT}
+    if not (fix.loses and is_only_timeout and _assumes_no_timeout(fix)) or fix.assumptions or fix.provided:
+        return [*harms, *_effects(fix)]
+    verdict, *others = _effects(fix, follows_timeout=True)
+    return [f"{harms[0]} {verdict}", *others]
+
+
+def _assumes_no_timeout(fix: Fix) -> bool:
+    holding = (question for question, _, after in fix.verdicts if after is Verdict.HOLDS)
+    return bool(fix.may_time_out) and Question.NEVER_STARTS in holding
 
 
 def _durability(fix: Fix) -> Iterator[str]:
@@ -85,7 +100,7 @@ def _costs(fix: Fix) -> Iterator[str]:
         yield f"Price: {', and '.join(fix.prices)}."
 
 
-def _effects(fix: Fix) -> Iterator[str]:
+def _effects(fix: Fix, *, follows_timeout: bool = False) -> Iterator[str]:
     """Yield what is known about the checks, and then about the gangs. The first sentence says how well it is known."""
     if fix.assumptions:
         yield f"Not verified: the change helps only if {', and '.join(fix.assumptions)}."
@@ -95,13 +110,13 @@ def _effects(fix: Fix) -> Iterator[str]:
     )
     if fix.provided:
         basis += f", {provided_that(fix.provided)}"
+    if follows_timeout:
+        basis += ", provided that no gang times out in that way"
     checks, gangs = list(_better_verdicts(fix)), list(_helped_gangs(fix))
     summary = checks or gangs[:1] or ["the change resolves the problem"]
     is_harmless = not (fix.loses or fix.worsens or fix.at_risk or fix.undecided or fix.orders_tried)
     sentence = f"{basis}: {', and '.join(summary)}"
-    if fix.may_time_out and any(
-        each is Question.NEVER_STARTS and new is Verdict.HOLDS for each, _, new in fix.verdicts
-    ):
+    if _assumes_no_timeout(fix) and not follows_timeout:
         sentence += ", as long as running work ends before a waiting gang times out"
     yield f"{sentence}." + " No gang is worse off." * is_harmless
     if others := gangs if checks else gangs[1:]:

@@ -228,7 +228,8 @@ def unread(field: Field | None, diagnostics: Diagnostics, what: str, *used: str)
     """Warn about the members of ``field`` that are not among ``used``."""
     if field is not None and (rest := [key for key, _ in field.members() if key not in used]):
         text = f"gangproof ignores these fields of {what}: {', '.join(sorted(rest))}"
-        diagnostics.add(field.child(rest[0], field.mapping()[rest[0]]), text, text, of_key=True)
+        shown = text if rest[1:] else f"gangproof ignores the field {rest[0]}"
+        diagnostics.add(field.child(rest[0], field.mapping()[rest[0]]), shown, text, of_key=True)
 
 
 def whole_number(field: Field | None, default: int, least: int = 0) -> int:

@@ -238,6 +238,7 @@ def _reservations(run: Admission) -> Iterator[FlavorAssignment]:
 
 def _reasons(cluster: Cluster, run: Admission, placed: Placement) -> Iterator[tuple[str, Reason | None]]:
     """The reason of a Workload that finds no quota is None, and left to ``why_no_quota``."""
+    partial = {cell.application for cell in placed.partial}
     for each in (run.workloads[app.name] for app in cluster.applications if app.name in run.workloads):
         if each.name in (loop := run.loops.get(each.queue.path()[-1], [])):
             yield each.name, why_looping(loop)
@@ -253,7 +254,8 @@ def _reasons(cluster: Cluster, run: Admission, placed: Placement) -> Iterator[tu
             if is_quota:
                 yield each.name, Reason.of(why)
             else:
-                yield each.name, reworded(why, clauses(f"has {quota}, but no nodes", why)).with_gang_subject()
+                lack = "no nodes for its other pods" if each.name in partial else "no nodes"
+                yield each.name, reworded(why, clauses(f"has {quota}, but {lack}", why)).with_gang_subject()
 
 
 def _caveats(cluster: Cluster, run: Admission) -> Iterator[Caveat]:

@@ -84,7 +84,10 @@ def _shortage(run: Admission, workload: WorkloadState, found: Nomination) -> Rea
         if needed > (most := queue.capacity((flavor, resource))):
             parts.append(f"{text}, but can get at most {show(resource, most)}")
         else:
-            parts.append(f"{text}, with only {show(resource, available)} available")
+            text += f", with only {show(resource, available)} available"
+            if len(by_flavor) == 1 and 0 < (own := queue.nominal[flavor, resource]) < most:
+                text += f" (the queue has {show(resource, own)}, and may borrow {show(resource, most - own)} more)"
+            parts.append(text)
             held.append(flavor)
     key, needed, available = by_flavor[next(iter(held or by_flavor))]
     details: dict[str, int | str] = {"resource": key[1], "flavor": key[0], "needed": needed, "available": available}

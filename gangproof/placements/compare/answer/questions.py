@@ -32,7 +32,7 @@ from gangproof.placements.compare.record import Compared
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.placements.wording.reasons import stays_pending
 from gangproof.runtime.english import counted
-from reference.cluster import Reason, ReasonCode
+from reference.cluster import MEMORY, Reason, ReasonCode
 from reference.errors import series
 from reference.framework.registry import is_external
 from solver_placement.comparison.held_back import LIMITS, NO_ROOM, cause_of
@@ -95,7 +95,7 @@ def _of_placement(subject: Subject) -> Finding:
         return _against_optimum(subject, losses)
     if worst := worst_tie_text(result):
         why = f"{policy_title(result.name)} chooses at random among nodes that it rates equally."
-        shown = f"Nothing is lost in the run that decides such ties {subject.tie_rule}."
+        shown = "With luck nothing is lost, as in the run that the table shows."
         return Finding(["That depends on chance.", worst], [why, shown], list(_setting_against_ties(subject)))
     if result.is_cut_short:
         return Finding(
@@ -149,8 +149,8 @@ def _by_packing(subject: Subject, losses: Losses) -> Finding:
         names = subject.names(others)
         if not packing.value:
             lost.append(
-                f"{names} {'are' if len(others) > 1 else 'is'} passed over. {'Each' if len(others) > 1 else 'It'} "
-                "stays pending, although it could have started ahead of later gangs."
+                f"{names} {'are' if len(others) > 1 else 'is'} passed over, although "
+                f"{'each' if len(others) > 1 else 'it'} could have started ahead of later gangs."
             )
         elif not subject.brief:
             lost.append(f"{names} could also start, ahead of the gangs that come later.")
@@ -176,7 +176,7 @@ def _first_decision(subject: Subject, losses: Losses) -> list[str]:
     for gang, decision in losses.decisions.items():
         is_refused = is_plain_refusal(decision) and gang in subject.result.placement.pending
         if is_refused and not subject.brief:
-            return [could_start_text(decision, gang), f"In the end, {subject.reason(gang)}"]
+            return [subject.reason(gang), could_start_text(decision, gang)]
         return [decision_text(decision, gang)]
     return []
 
@@ -186,11 +186,13 @@ def _by_rules(subject: Subject, losses: Losses) -> Finding:
     assert usable
     pending = f"{subject.names(usable.gangs)} {verb(usable.gangs, 'stay')} pending, although the nodes have room"
     first = next(held for held in losses.held_back if held.gang == usable.gangs[0])
-    return Finding(
-        [f"{amount_text(usable.resource, usable.value)}. {pending}."],
-        [_why_held_back(subject, first)],
-        _setting_or_hint(subject, losses, _REVIEW if _lacks_quota_of_pending_gangs(first) else _EXPLAIN_PENDING),
-    )
+    amount = "Work that needs " * (usable.resource == MEMORY) + amount_text(usable.resource, usable.value)
+    changes = list(_setting(subject, losses))
+    # The nodes have room, so it is no news that the settings for choosing them do not help.
+    if not (subject.compared.is_of_table or any(change.option for change in changes)):
+        hint = _REVIEW if _lacks_quota_of_pending_gangs(first) else _EXPLAIN_PENDING
+        changes = [Recommendation(hint, is_referral=True)]
+    return Finding([f"{amount}. {pending}."], [_why_held_back(subject, first)], changes)
 
 
 def _lacks_quota_of_pending_gangs(held: HeldBack) -> bool:
@@ -202,6 +204,11 @@ def _why_held_back(subject: Subject, held: HeldBack) -> str:
         return stays_pending(held.gang, held.reason)
     reason = Reason.of(subject.result.placement.pending[held.gang])
     quota = f"quota in queue {reason.details['queue']}" if "queue" in reason.details else "quota"
+    if reason.code is ReasonCode.PLACEHOLDER_TIMEOUT and reason.details.get("bound"):
+        return (
+            f"{subject.names((held.gang, *held.holders))} each hold part of the {quota}, but too little to start. "
+            f"{held.gang} waits until its placeholders time out."
+        )
     holders = f"{subject.names(held.holders)} {verb(held.holders, 'hold')}"
     text = f"{held.gang} needs {quota} that {holders} without being able to start."
     if reason.code is ReasonCode.PLACEHOLDER_TIMEOUT:
@@ -322,11 +329,11 @@ def _setting(subject: Subject, losses: Losses) -> Iterator[Recommendation]:
         yield change
 
 
-def _setting_or_hint(subject: Subject, losses: Losses, hint: str = _EXPLAIN_PENDING) -> list[Recommendation]:
+def _setting_or_hint(subject: Subject, losses: Losses) -> list[Recommendation]:
     changes = list(_setting(subject, losses))
     if subject.compared.is_of_table or any(change.option for change in changes):
         return changes
-    return [Recommendation(" ".join([*(change.text for change in changes), hint]), is_referral=True)]
+    return [Recommendation(" ".join([*(change.text for change in changes), _EXPLAIN_PENDING]), is_referral=True)]
 
 
 def _setting_against_ties(subject: Subject) -> Iterator[Recommendation]:
@@ -337,7 +344,7 @@ def _setting_against_ties(subject: Subject) -> Iterator[Recommendation]:
     settings = (each for each in settings_to_try(subject.cluster, name) if each.cluster != subject.cluster)
     if setting := next(settings, None):
         yield Recommendation(
-            f"It may help to {setting.text}. gangproof has not tried that.",
+            f"It may help to {setting.text}.",
             policy_option(f"{name}:{CONFIG}={PREFIX}{setting.name}"),
         )
 

@@ -134,7 +134,7 @@ def is_plain_refusal(decision: Regret) -> bool:
 
 def could_start_text(decision: Regret, gang: str) -> str:
     """Name the nodes that have room for a refused gang."""
-    return f"When its turn came, {gang} had room on {_choices(decision)[1]}, but was not started."
+    return f"Before any later gang starts, {gang} would fit on {_choices(decision)[1]}."
 
 
 def _further_need(regret: Regret) -> str:

@@ -99,7 +99,7 @@ def _policy_gap(result: PolicyResult, counts_nodes: bool, admitted: str) -> str:
     notes = [f"worst {percent(result.worst_gap)}"] if result.worst_gap > result.gap else []
     notes += ["after a timeout"] if result.after_timeouts else []
     notes += ["uncertain"] if result.doubts else []
-    return _gap_cell(phases, admitted) + (f" ({', '.join(notes)})" if notes else "")
+    return _gap_cell(phases, admitted, notes)
 
 
 def _optimum_gap(phases: Sequence[Phase], result: PolicyResult, admitted: str) -> str:
@@ -111,11 +111,17 @@ def _optimum_gap(phases: Sequence[Phase], result: PolicyResult, admitted: str) -
     return _gap_cell(phases, admitted)
 
 
-def _gap_cell(phases: Iterable[Phase], admitted: str) -> str:
+def _gap_cell(phases: Iterable[Phase], admitted: str, notes: Sequence[str] = ()) -> str:
     phase = next((phase for phase in phases if phase.gap), None)
     if phase is None:
-        return "0.0 %"
-    return f"{percent(phase.gap)} in {_counted_in(phase, admitted)}"
+        text = "0.0 %"
+    elif phase.name == "admission" and admitted == "gangs":
+        # Beside a loss in GPUs, a bare percentage would be taken for a share of those.
+        text = counted(phase.bound - phase.value, "gang")
+        notes = [percent(phase.gap), *notes]
+    else:
+        text = f"{percent(phase.gap)} in {_counted_in(phase, admitted)}"
+    return f"{text} ({', '.join(notes)})" if notes else text
 
 
 def _counted_in(phase: Phase, admitted: str) -> str:

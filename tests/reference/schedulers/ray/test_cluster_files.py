@@ -209,7 +209,7 @@ def test_the_example(capsys: pytest.CaptureFixture[str]) -> None:
     assert told["to_launch"] == {"gpu": 2}
     assert told["infeasible_gangs"] == ["huge:STRICT_PACK"]
     assert [w.split(": ", 1)[1] for w in told["warnings"]] == [
-        "spec.autoscalerOptions.upscalingMode: gangproof ignores these fields of autoscalerOptions: upscalingMode",
+        "spec.autoscalerOptions.upscalingMode: gangproof ignores the field upscalingMode",
         "items[0]: skipping a Kubernetes Node: Ray's autoscaler uses only its node types (and 1 more like this)",
     ]
 
