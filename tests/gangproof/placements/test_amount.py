@@ -37,7 +37,7 @@ UNLUCKY = cluster_of([(name, 1, {"gpu": n * 1000}) for name, n in [("warmup", 3)
 
 def test_the_default_says_what_it_counts_and_its_advice_closes_the_gap():
     text = " ".join(str(compared(LARGE_FIRST)).split())
-    assert "2 gangs (66.7 %)" in text
+    assert "66.7 % in gangs (2 gangs short)" in text
     assert "--objective amount" in text
     policy, optimal = compared(LARGE_FIRST, objectives="amount").rows
     assert (policy["gap"], optimal["started"]) == (0, 16)

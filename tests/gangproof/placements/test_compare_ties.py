@@ -109,11 +109,16 @@ def test_nodes_with_equal_room_differ_if_the_objective_counts_their_pods():
     assert (found.gap, found.all_ties_tried, found.ties.worst.open_phase.name) == (0, True, "nodes")
 
 
-def test_place_names_the_objective_that_reads_a_preference():
+def test_place_has_one_note_with_the_objectives_that_read_all_preferences():
     urgent = replace(gang(0, 1, 4), priority=5)
-    cluster = racks("abab", urgent, gang(1, 2, 4, replace(RACK, required=False)))
+    cluster = racks("abab", urgent, gang(1, 2, 4, replace(RACK, required=False)), gang(2, 2, 4))
     caveats = gp.place(cluster).cluster.caveats
     assert len(caveats) == 2
-    for caveat in caveats:
-        objectives = caveat.text.split("`")[-2].split(",")
-        assert caveat.subject not in {each.subject for each in gp.place(cluster, objectives=objectives).cluster.caveats}
+    (note,) = {caveat.text for caveat in caveats}
+    assert not gp.place(cluster, objectives=note.split()[-1].split(",")).cluster.caveats
+
+
+def test_place_has_no_note_on_priorities_if_every_gang_starts():
+    result = gp.place(racks("abab", replace(gang(0, 1, 4), priority=5), gang(1, 2, 4)))
+    assert not result.placement.pending
+    assert not result.cluster.caveats

@@ -65,7 +65,7 @@ def test_an_oversized_node_falls_short_in_every_command(files):
     for command in ("compare", "place"):
         printed = CliRunner().invoke(cli, [command, *paths], standalone_mode=False)
         assert printed.return_value == 0
-        assert "5 small" in printed.stdout
+        assert "5 of type small" in printed.stdout
 
 
 @pytest.mark.parametrize(("huge", "launched", "cost"), [(3.2, {"small": 5}, 2), (1.5, {"huge": 1}, 1.5)])

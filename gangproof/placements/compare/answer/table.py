@@ -113,14 +113,10 @@ def _optimum_gap(phases: Sequence[Phase], result: PolicyResult, admitted: str) -
 
 def _gap_cell(phases: Iterable[Phase], admitted: str, notes: Sequence[str] = ()) -> str:
     phase = next((phase for phase in phases if phase.gap), None)
-    if phase is None:
-        text = "0.0 %"
-    elif phase.name == "admission" and admitted == "gangs":
+    text = f"{percent(phase.gap)} in {_counted_in(phase, admitted)}" if phase else "0.0 %"
+    if phase and _counted_in(phase, admitted) == "gangs":
         # Beside a loss in GPUs, a bare percentage would be taken for a share of those.
-        text = counted(phase.bound - phase.value, "gang")
-        notes = [percent(phase.gap), *notes]
-    else:
-        text = f"{percent(phase.gap)} in {_counted_in(phase, admitted)}"
+        notes = [f"{counted(phase.bound - phase.value, 'gang')} short", *notes]
     return f"{text} ({', '.join(notes)})" if notes else text
 
 
