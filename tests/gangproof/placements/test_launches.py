@@ -62,10 +62,10 @@ def test_an_oversized_node_falls_short_in_every_command(files):
     assert compared["optimal"]["launches"] == gangproof.to_json(gangproof.place(paths))["launches"] == best
     placed = review(*paths).placed
     assert (placed.falls_short, placed.solution.launched) == (True, {"small": 5})
-    for command in ("compare", "place"):
+    for command, nodes in (("compare", "5 small"), ("place", "5 of type small")):
         printed = CliRunner().invoke(cli, [command, *paths], standalone_mode=False)
         assert printed.return_value == 0
-        assert "5 of type small" in printed.stdout
+        assert nodes in printed.stdout
 
 
 @pytest.mark.parametrize(("huge", "launched", "cost"), [(3.2, {"small": 5}, 2), (1.5, {"huge": 1}, 1.5)])
