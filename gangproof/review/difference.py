@@ -44,6 +44,18 @@ class Changes:
         """Gangs that are newly pending, blocked or evicted, new violations, and more findings of a lint rule."""
         return tuple(each for each in self.effects if each.regression)
 
+    @property
+    def is_certain(self) -> bool:
+        """Whether both reviews have an answer for every check and every gang."""
+        return not any(
+            not review.decided
+            or review.timeout
+            or review.cautions
+            or (review.placed.result and review.placed.result.doubts)
+            or any(each.outlook is Outlook.UNKNOWN for each in review.diagnoses)
+            for review in (self.before, self.after)
+        )
+
     def __repr__(self) -> str:
         return f"<Changes: {len(self.effects)}, of which regressions: {len(self.regressions)}>"
 

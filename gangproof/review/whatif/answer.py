@@ -38,10 +38,11 @@ def what_if_document(result: WhatIfRecord, *, verbose: bool = False) -> Iterator
     if changed and changed.effects:
         yield effect_list(changed, verbose=verbose)
     elif changed:
-        yield (
-            f"gangproof found no {'other ' if harms or result.loops else ''}effect of the change. The same gangs start "
-            "now, and the checks of `gangproof review` have the same verdicts."
-        )
+        found = f"gangproof found no {'other ' if harms or result.loops else ''}effect of the change"
+        if changed.is_certain:
+            yield f"{found}. The same gangs start now, and the checks of `gangproof review` have the same verdicts."
+        else:
+            yield f"{found}, but cannot rule one out, because it has no certain answer for some gang or check."
     yield paragraphs(_old_losses(result, verbose))
     if result.has_manifests and _needs_help(result):
         yield Only(Medium.TERMINAL, [Lines([_NEXT_STEP])])

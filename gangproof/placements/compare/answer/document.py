@@ -124,7 +124,7 @@ def _screen(
     answers = distinct_answers(report, brief=brief_answer, lists_moves=caveats is None, is_view=is_view)
     said = [sentence for _, finding in answers for sentence in finding.lost + finding.why]
     first = report.comparison.policies[0]
-    is_doubt_said = bool(first.doubts) and doubt_text(first) in said
+    is_doubt_said = any(finding.states_doubts and results[0] is first for results, finding in answers)
     is_all_in_doubt = is_doubt_said and len(answers) == 1 and all(each.doubts for each in report.comparison.policies)
     if policies > 1 and is_all_in_doubt:  # there is nothing else to say about them
         yield Headline(one_line(f"UNKNOWN: every result below is uncertain. {doubt_text(first)}"))

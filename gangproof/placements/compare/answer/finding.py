@@ -52,10 +52,15 @@ class Finding:
     changes: list[Recommendation] = field(default_factory=list)
     decision: Regret | None = None
     """The decision that ``why`` blames."""
+    states_doubts: bool = False
+    """Whether ``why`` names the gangs whose start is unknown, with the first cause."""
 
     def __add__(self, other: Finding) -> Finding:
         decision = self.decision or other.decision
-        return Finding(self.lost + other.lost, self.why + other.why, self.changes + other.changes, decision)
+        states_doubts = self.states_doubts or other.states_doubts
+        return Finding(
+            self.lost + other.lost, self.why + other.why, self.changes + other.changes, decision, states_doubts
+        )
 
     def sections(self) -> Iterator[tuple[str, list[Recommendation]]]:
         """Yield each heading with its paragraphs."""

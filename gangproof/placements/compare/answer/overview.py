@@ -98,7 +98,7 @@ def _merged(alike: Sequence[tuple[PolicyResult, Finding]], *, is_whole: bool) ->
     changes = list(_merged_changes(alike))
     if not is_whole and (more := changes[_MAX_CHANGES:]):
         changes[_MAX_CHANGES:] = [Recommendation(f"--verbose has {counted(len(more), 'more change')}.")]
-    return Finding(finding.lost, why, changes, finding.decision)
+    return Finding(finding.lost, why, changes, finding.decision, finding.states_doubts and why is finding.why)
 
 
 def _merged_changes(alike: Sequence[tuple[PolicyResult, Finding]]) -> Iterator[Recommendation]:

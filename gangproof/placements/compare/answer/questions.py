@@ -88,7 +88,8 @@ def _of_placement(subject: Subject) -> Finding:
     if found.lost and not is_loss_in_doubt(subject.compared, result):
         return found
     if result.doubts.keys() & subject.compared.doubts.keys():
-        return Finding(["That is unknown, because gangproof could not use all of the input."], [doubt_text(result)])
+        lost = "That is unknown, because gangproof could not use all of the input."
+        return Finding([lost], [doubt_text(result)], states_doubts=True)
     if losses.held_back_loss and losses.held_back_loss.value:
         return _by_rules(subject, losses)
     if result.standing.falls_short:

@@ -124,3 +124,12 @@ def test_a_completed_job_has_finished(asked):
     result = asked(NODES, claims.stored(job), gangs=["g"])
     assert result.gangs[0].has_finished
     assert "running" not in printed(result)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("is_modelled", [True, False])
+def test_the_same_gangs_are_said_to_start_only_if_that_is_certain(is_modelled, asked):
+    more = {} if is_modelled else {"schedulerName": "unknown-scheduler"}
+    result = asked(*NODES, gang("kubernetes", "g", 2, **more), add_nodes={"n1": 1})
+    assert not result.comparison.effects
+    assert ("The same gangs start" in " ".join(str(result).split())) is is_modelled
