@@ -47,6 +47,10 @@ def claim_sentences(of: PropertyVerdict, *, is_in_headline: bool = False) -> lis
     if of.trace is None:
         return [f"There is no run to show for {of.name} ({of.outcome.value}: {of.how})."]
     claim, *cited = description(of.doc, of.file, is_varied=of.is_varied) or [of.trace.claim]
+    if of.place and (said := claim or of.source):
+        claim = f"{said} ({of.place})"
+    elif of.place and is_in_headline:
+        return [f"The property is defined at {of.place}."]
     if is_in_headline:
         return [f"The property says: {claim}", *cited] if claim and of.name not in BUILT_IN_CLAIMS else cited
     verb = "violates" if of.outcome is Outcome.VIOLATED else "reaches"

@@ -2,6 +2,7 @@
 
 import inspect
 from collections.abc import Collection, Sequence
+from typing import Final
 
 from gangproof.designs.specs import Instance
 from gangproof.runtime.owners import owner_of
@@ -11,6 +12,8 @@ from model.parameters.separating import Greater, Measure, below_one, separating
 from model.parameters.tuples import has_zero
 from model.results.exclusion import Exclusion
 from specs._support.parameters import parameters_of
+
+_IN_WORDS: Final = {"min": "the smallest", "max": "the largest", "len": "the length of"}
 
 
 def own_parameters(instance: Instance) -> Collection[str]:
@@ -55,6 +58,14 @@ def _written(instance: Instance, comparison: Greater, missing_actions: tuple[str
         items = f"{name} if isinstance({name}, tuple) else ({name},)" if is_line and int in kinds[name] else name
         return f"{measure.function.__name__}({items})"
 
-    if not is_line:
-        return Exclusion(assumption=comparison.text(text, is_negated=True), missing_actions=missing_actions)
-    return Exclusion(line=f"if {comparison.text(text)}: raise ValueError", missing_actions=missing_actions)
+    def words(measure: Measure) -> str:
+        return (
+            f"{_IN_WORDS[measure.function.__name__]} {measure.name}" if tuple in kinds[measure.name] else measure.name
+        )
+
+    return Exclusion(
+        line=f"if {comparison.text(text)}: raise ValueError" if is_line else "",
+        assumption="" if is_line else comparison.text(text, is_negated=True),
+        missing_actions=missing_actions,
+        in_words=comparison.in_words(words),
+    )

@@ -72,19 +72,20 @@ class Refinement(Answer, SliceReport):
 
     def _blocks(self, *, verbose: bool) -> Iterator[Block]:
         name = self.full.name
-        purpose = (
-            f"gangproof can prove invariants for any size on a simplified version of {name}, called its slice. Such a "
-            "proof applies to the full spec only at sizes at which the slice allows every step of that spec."
-        )
         if self.first_bad is not None:
             yield Headline(f"VIOLATED: {name} can take a step that its simplified version does not allow.")
-            yield purpose
+            yield "So what gangproof proves about the simplified version (the slice) may be false of the full spec."
             yield f"The slice is {instance_text(self.small.name, self.small.parameters)}. It does not allow this step:"
             yield Code(self.first_bad.text)
             return
         sizes = format_values(self.small.parameters)
-        yield Headline(f"HOLDS: the simplified version of {name} allows every step of the full spec, with {sizes}.")
-        yield f"{purpose} This check tested only that condition, and only at the sizes above."
+        yield Headline(
+            f"HOLDS: the simplified version of {name} can do everything that the full spec can, with {sizes}."
+        )
+        yield (
+            "So an invariant that is proved for the simplified version (the slice) is also true of the full spec at "
+            "these sizes. Other sizes were not checked."
+        )
         if not verbose:
             command = Code(f"gangproof prove {name} --any-size")
             yield Only(Medium.TERMINAL, [Section("To prove the invariants of the slice, run:", [command])])

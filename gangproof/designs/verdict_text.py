@@ -21,7 +21,7 @@ from model.results.main_properties import why_unprovable
 from model.results.property_verdict import OUT_OF_DATE
 from model.results.trace import in_steps
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
-from model.results.wording import format_values, listed, listed_briefly
+from model.results.wording import format_values, listed, listed_briefly, plural_of
 
 _FEW_SETS = 50
 """Fewer would often miss a fault that one set in twenty has."""
@@ -145,7 +145,8 @@ def _holding(verdict: Verdict) -> list[str]:
     names = list(dict.fromkeys(verdict.selection.names))
     holds = f"{listed(names)} hold" if len(names) > 1 else f"{names[0] if names else 'every property'} holds"
     if verdict.ranges is not None:
-        return [f"{holds} for {_in_ranges(verdict.ranges)}", _unchanged_text(verdict, verdict.ranges.ranges)]
+        ranges = verdict.ranges
+        return [_holding_for(verdict, holds, ranges.extent) + ranges.not_everywhere, _unchanged_text(verdict, ranges)]
     if verdict.draws is not None:
         return [*_holding_in_draws(verdict, verdict.draws, holds), _not_everywhere(verdict)]
     if verdict.scopes:
@@ -154,6 +155,17 @@ def _holding(verdict: Verdict) -> list[str]:
         sizes = sizes_text(verdict)
         where = f" for the configuration {sizes}" if sizes else ""
     return [holds + where, _states_text(verdict), _not_everywhere(verdict)]
+
+
+def _holding_for(verdict: Verdict, holds: str, extent: str) -> str:
+    """A goal was perhaps reached in only one set, so it must not be said to hold for all."""
+    if not _reached_goals(verdict):
+        return f"{holds} for {extent}"
+    return f"no {'selected ' if verdict.selection.names else ''}property is violated. The check covered {extent}"
+
+
+def _reached_goals(verdict: Verdict) -> list[str]:
+    return [p.name for p in verdict.properties if p.kind == "sometimes" and p.outcome is Outcome.HOLDS]
 
 
 def sizes_text(verdict: Verdict, without: Container[str] = ()) -> str:
@@ -175,8 +187,9 @@ def _in_ranges(covered: Covered) -> str:
     return covered.extent + covered.not_everywhere
 
 
-def _unchanged_text(verdict: Verdict, ranges: Container[str]) -> str:
-    sizes = sizes_text(verdict, without=ranges)
+def _unchanged_text(verdict: Verdict, covered: Covered) -> str:
+    told = [plural_of(sort) for sort, size in covered.sizes.items() if verdict.parameters.get(plural_of(sort)) == size]
+    sizes = sizes_text(verdict, without={*covered.ranges, *told})
     return f"The other parameters are {sizes}" if sizes else ""
 
 
@@ -193,10 +206,12 @@ def _not_everywhere(verdict: Verdict) -> str:
 def _holding_in_draws(verdict: Verdict, draws: Draws, holds: str) -> list[str]:
     small = draws.small_values
     if small is not None and not small.violated:
-        return [f"{holds} for {_in_small_values(verdict, small)}"]
+        return [_holding_for(verdict, holds, _in_small_values(verdict, small))]
     sentences = [f"{holds} in {_sample(verdict, draws)}"]
     if small is not None:
-        sentences.append(f"All properties except {listed(small.violated)} hold for {_in_small_values(verdict, small)}")
+        sentences.append(
+            f"No property except {listed(small.violated)} is violated in {_in_small_values(verdict, small)}"
+        )
     return sentences
 
 
@@ -385,10 +400,14 @@ def _remarks_on_stuck_sets(verdict: Verdict) -> Iterator[Block]:
 
 
 def _remarks_on_goals(verdict: Verdict) -> Iterator[str]:
-    """One set decides a ``sometimes`` property, although the headline is about all."""
-    goals = [p.name for p in verdict.properties if p.kind == "sometimes" and p.outcome is Outcome.HOLDS]
+    """One set decides a ``sometimes`` property, although the check has covered all."""
+    goals = _reached_goals(verdict)
     if goals and verdict.outcome is Outcome.HOLDS:
-        yield f"{listed_briefly(goals)} can happen in some configurations, but maybe not in all."
+        names = f"{goals[0]} requires" if len(goals) == 1 else f"Each of {listed_briefly(goals)} requires"
+        yield (
+            f"{names} only that some run reaches its goal, and one configuration with such a run is enough. To test "
+            "that for a particular configuration, check it alone."
+        )
 
 
 def _remarks_on_draws(verdict: Verdict, draws: Draws) -> Iterator[Block]:

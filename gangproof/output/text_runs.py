@@ -1,7 +1,7 @@
 """The part of the terminal's writer that lays out a run. It is denser than a table, and breaks formulas with care.
 
 These values stay the same during the run:
-  job1  size 3                                                   the constants
+  size[job1] = 3                                                 the constants
 The steps, and what each one changes:
 1  submit(job1): phase = PENDING                                 the steps
 2  admit(job1): phase = RUNNING
@@ -16,7 +16,7 @@ import textwrap
 from collections.abc import Iterator
 from typing import Final
 
-from gangproof.output.document import Constants, Fact, Facts, Steps
+from gangproof.output.document import Constants, Fact, Facts, Steps, Table
 
 _NO_BREAK: Final = "\0"
 """It stands for a space at which a line should not end. No text of a spec has it."""
@@ -33,14 +33,20 @@ def facts_text(block: Facts, width: int) -> str:
 
 
 def constants_text(block: Constants, width: int) -> str:
-    """Return a line for each row. The names are aligned, unless they take a third of the width."""
-    names = [str(row[0]) for table in block.tables for row in table.rows]
+    """Return a line for each row, or for each table with one plain column.
+
+    The names are aligned, unless they take a third of the width.
+    """
+    names = [name for table in block.tables for name in _names(table)]
     left = max((len(name) for name in names if len(name) < width // 3), default=0)
     lines = []
     for table in block.tables:
+        if len(table.head) == 2 and all(str(word).isidentifier() for word in (table.head[1], *_names(table))):
+            lines += _filled(", ".join(f"{table.head[1]}[{name}] = {value}" for name, value in table.rows), "  ", width)
+            continue
         for name, *values in table.rows:
             pairs = zip(table.head[1:], values, strict=True)
-            entries = ", ".join(f"{column}{_NO_BREAK}{value}" for column, value in pairs)
+            entries = ", ".join(f"{column} = {value}" for column, value in pairs)
             if len(str(name)) <= left:
                 lines += _filled(entries, f"  {name:<{left}}  ", width)
             else:
@@ -48,6 +54,10 @@ def constants_text(block: Constants, width: int) -> str:
     for remark in filter(None, (*block.left_out, block.values)):
         lines += _filled(remark, "  ", width)
     return "\n".join(["These values stay the same during the run:", *lines]) if lines else ""
+
+
+def _names(table: Table) -> list[str]:
+    return [str(row[0]) for row in table.rows]
 
 
 def steps_text(block: Steps, width: int) -> str:

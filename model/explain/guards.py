@@ -3,20 +3,20 @@
 The lines are those that `check` prints for a blocked call. A `Part` has the same facts as data, for the JSON.
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
 from model.explain.blocked import false_guards, obstacle_lines, stopped
 from model.explain.calls import instances_of, read_call
 from model.explain.comparisons import OPPOSITE, Ordering
-from model.explain.facts import Fact, Kind
+from model.explain.facts import Fact, Kind, leaves
 from model.explain.naming import Naming
 from model.explain.reasons import Reasoner
 from model.explain.terms import terms_of
-from model.language import Const, Expr, Machine, Op, Symbol
+from model.language import Action, Const, Expr, Machine, Op, Symbol
 from model.language.printing.wording import Wording
-from model.language.terms.definitions import as_written
+from model.language.terms.definitions import as_written, stage_of
 from model.language.terms.walking import operands
 from model.results.errors import QueryError
 from model.results.json_types.guards import EnablingJson, PartJson
@@ -137,6 +137,18 @@ def explain_guards(reasoner: Reasoner, instance: Instance, wording: Wording) -> 
         requirement = f"{guard.name}: {text}" if guard.name else text
         found.append(Conjunct(part, bool(part.value), str(guard.at), requirement=requirement, lines=lines))
     return tuple(found)
+
+
+def blocking_amount(machine: Machine, action: Action, conditions: Sequence[Expr]) -> str:
+    """Return a sentence on the first comparison of numbers that makes one of these guards false at the start."""
+    semantics = Semantics(machine)
+    instance = next(each for each in semantics.instances if each.action is action)
+    reasoner = Reasoner(semantics, Naming(semantics), semantics.initial_states()[0])
+    for condition in conditions:
+        facts = [] if stage_of(condition) else leaves(reasoner.facts(condition, instance.environment()))
+        if amounts := [fact for fact in facts if fact.kind is Kind.AMOUNT and not fact.is_premise]:
+            return f"At the start, for example, {semantics.call(instance)} is blocked because {amounts[0].text}."
+    return ""
 
 
 def _instances(machine: Machine, semantics: Semantics, call: str) -> tuple[list[Instance], bool]:

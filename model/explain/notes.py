@@ -16,9 +16,10 @@ from model.explain.decisions import Part, pick_of
 from model.explain.edits import CHANGED
 from model.explain.facts import Fact
 from model.language import Action, Const, Symbol
+from model.language.terms.definitions import stage_of
 from model.results.story import Reason, marked
 from model.results.trace import NamedState, is_generated, named_state, show
-from model.semantics import Semantics
+from model.semantics import Semantics, State
 
 _MAX_FACTS: Final = 4
 """Of one pass. With the next two limits, a step takes at most a screen."""
@@ -62,7 +63,9 @@ class Notes:
                 heading = f"{part.title}: {changes or 'nothing changes'}"
                 yield from section(heading, [*order, *_decided(action, part, details)])
             else:
-                yield from _decided(action, part, details)
+                # Below the new values, the old ones would read as a contradiction.
+                is_overwritten = part.before is parts[0].before and bool(self._written(part))
+                yield from _decided(action, part, details, start=part.before if is_overwritten else None)
                 if has_all_writes and (changes := self._written(part)):
                     yield Reason(0, changes)
         if more := len(left_out):
@@ -105,16 +108,29 @@ def few_changes(changes: list[str]) -> str:
     return "; ".join(changes)
 
 
-def _decided(action: Action, part: Part, details: Callable[[Fact], Iterable[str]]) -> Iterator[Reason]:
-    if tests := [fact for fact in part.facts if not fact.is_decision]:
-        yield Reason(0, _tests_text(action, tests))
-    for fact in part.facts:
-        if fact.is_decision:
-            stated = fact.stated_in(action)
-            yield from section(
-                stated if fact.is_skip else f"because {stated}", (Reason(0, text) for text in details(fact))
-            )
+def _decided(
+    action: Action, part: Part, details: Callable[[Fact], Iterable[str]], start: State | None = None
+) -> Iterator[Reason]:
+    """If the state ``start`` is given, the facts about it say that they were true before the step."""
+    tests = [fact for fact in part.facts if not fact.is_decision]
+    follows_earlier = False
+    for facts in filter(None, [tests, *([fact] for fact in part.facts if fact.is_decision)]):
+        first = facts[0]
+        is_earlier = not first.is_skip and all(_is_about(fact, start) for fact in facts)
+        if is_earlier:
+            opening = "and " if follows_earlier else "because, before this step, "
+        else:
+            opening = "" if first.is_skip else "because "
+        follows_earlier = is_earlier
+        if first.is_decision:
+            yield from section(opening + first.stated_in(action), (Reason(0, text) for text in details(first)))
+        else:
+            yield Reason(0, opening + _tests_text(action, facts))
     yield from (Reason(0, text) for text in part.remarks[:_MAX_FACTS])
+
+
+def _is_about(fact: Fact, state: State | None) -> bool:
+    return fact.reasoner.state == state and not fact.reasoner.is_later and not stage_of(fact.expr)
 
 
 def _tests_text(action: Action, tests: list[Fact]) -> str:
@@ -127,8 +143,7 @@ def _tests_text(action: Action, tests: list[Fact]) -> str:
         else:
             texts.append((f"{label}: " if label else "") + " and ".join(fact.text for fact in facts))
     is_changed = any(fact.is_marked_in(action) for fact in tests)
-    opening = "" if tests[0].is_skip else "because "
-    return marked(f"{opening}{'; '.join(texts)}", CHANGED if is_changed else "")
+    return marked("; ".join(texts), CHANGED if is_changed else "")
 
 
 def _is_evident(fact: Fact) -> bool:

@@ -1,13 +1,14 @@
-"""Quotes the source of an action in plain Python. The stages into which a cycle is translated would tell less."""
+"""Quotes the source of an action or a property. The stages into which a cycle is translated would tell less."""
 
 import ast
+import linecache
 import textwrap
 from collections.abc import Iterator, Sequence
 from types import CodeType
 
-from model.language import Action
+from model.language import Action, Property
 from model.language.printing.statements import Part, doc_summary
-from model.language.python.source import source_of
+from model.language.python.source import first_line, parsed, source_of
 
 
 def is_quoted(action: Action) -> bool:
@@ -37,6 +38,20 @@ def quoted_helpers(functions: Sequence[CodeType]) -> Iterator[Part]:
         if (function := _definition(code)) is not None and function not in nested:
             name = f"{function.name}({', '.join(parameter.arg for parameter in function.args.args)})"
             yield Part("helper", name, f"def {name}:", body_lines(code), doc_summary(ast.get_docstring(function) or ""))
+
+
+def returned_by(claim: Property) -> str:
+    """Return the expression that is the whole body of ``claim``. After a weakening, that would be wrong."""
+    source = parsed(claim.at.file, "".join(linecache.getlines(claim.at.file)))
+    if source is None or claim.remarks.is_weakened:
+        return ""
+    for node in source.parents:
+        match node:
+            case ast.FunctionDef(name=claim.name, body=[ast.Return(value=ast.expr() as value)]):
+                if first_line(node) <= claim.at.line <= node.lineno:
+                    written = ast.get_source_segment("\n".join(source.lines), value) or ""
+                    return written if value.lineno == value.end_lineno else ast.unparse(value)
+    return ""
 
 
 def _definition(code: CodeType) -> ast.FunctionDef | None:

@@ -45,13 +45,19 @@ class Greater:
 
     def text(self, measure_text: Callable[[Measure], str], *, is_negated: bool = False) -> str:
         """Return it as a Python expression, with a number on the right."""
-        left, right = (
-            " * ".join(measure_text(factor) if isinstance(factor, Measure) else str(factor) for factor in side)
-            for side in (self.left, self.right)
-        )
+        left, right = self._sides(measure_text, " * ")
         if isinstance(self.left[0], int):
             return f"{right} {'>=' if is_negated else '<'} {left}"
         return f"{left} {'<=' if is_negated else '>'} {right}"
+
+    def in_words(self, measure_text: Callable[[Measure], str]) -> str:
+        """Return it as a clause, with a number on the right."""
+        left, right = self._sides(measure_text, " times ")
+        return f"{right} is less than {left}" if isinstance(self.left[0], int) else f"{left} is more than {right}"
+
+    def _sides(self, measure_text: Callable[[Measure], str], times: str) -> Iterator[str]:
+        for side in (self.left, self.right):
+            yield times.join(measure_text(factor) if isinstance(factor, Measure) else str(factor) for factor in side)
 
 
 def below_one(name: str) -> Greater:

@@ -22,6 +22,10 @@ class Background:
     """The default of each parameter."""
     about: str = ""
     """What the spec models, in words, such as "the design document"."""
+    is_own: bool = True
+    """Whether the user has written a part of the spec, and so can edit it."""
+    obstacle: str = ""
+    """If an action can never happen, a sentence with the numbers that block it at the start."""
     called: str = ""
     """In a diff, a name that tells this spec from the other."""
     main: tuple[MainProperty, ...] = ()

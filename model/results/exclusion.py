@@ -21,6 +21,8 @@ class Exclusion:
     switches: Mapping[str, object] = field(default_factory=dict)
     """The given values of the flipped switches. The draws leave a parameter alone if the command has its value."""
     missing_actions: tuple[str, ...] = ()
+    in_words: str = ""
+    """What ``line`` or ``assumption`` excludes, such as "size is more than quota"."""
 
     @property
     def advice(self) -> str:
@@ -28,7 +30,7 @@ class Exclusion:
         if self.switches:
             return "If the design is not meant for that setting, add this to the command:"
         how = "begin its function with this line" if self.line else "pass this condition to --assume"
-        return f"If the design is not meant for such values, {how}, so that gangproof skips them:"
+        return f"If the design is not meant for values where {self.in_words}, {how}, so that gangproof skips them:"
 
     @property
     def code(self) -> str:

@@ -1,5 +1,7 @@
 """The sizes and values that a proof covers, in words. Answers and certificates share them."""
 
+import re
+
 from model.results.proof_extent import AnySize, FixedSizes, OpenValue
 from model.results.wording import elements, format_values, listed, noun_of, plural_of
 
@@ -11,8 +13,8 @@ def covered_text(found: AnySize) -> str:
         parts = [", but ".join(filter(None, [f"for {values} that the spec accepts", at_sizes_text(found)]))]
     else:
         parts = [", and ".join(filter(None, [sizes_text(found), values and f"for {values}"]))]
-        if found.conditions:
-            parts.append(f"provided that {listed(found.conditions)}")
+        if others := [condition for condition in found.conditions if condition not in _limits_of_sizes(found)]:
+            parts.append(f"provided that {listed(others)}")
     if found.derived:
         parts.append(f"where {listed([_derived_text(name, formula) for name, formula in found.derived.items()])}")
     return ", ".join(filter(None, parts))
@@ -69,4 +71,13 @@ def own_values_advice(found: AnySize) -> str | None:
 def sizes_text(found: AnySize) -> str:
     """Return the part of `covered_text` that is about sorts."""
     sorts = [plural_of(sort) for sort, names in found.sorts.items() if names]
+    if limits := _limits_of_sizes(found):
+        return f"for all numbers of {listed(sorts)} such that {listed(limits)}"
     return f"for any number of {listed(sorts)}" if sorts else ""
+
+
+def _limits_of_sizes(found: AnySize) -> list[str]:
+    """The conditions that read only numbers of elements. "Any number" would contradict them."""
+    sizes = {name for names in found.sorts.values() for name in names}
+    reads = {condition: set(re.findall(r"[^\W\d]\w*", condition)) for condition in found.conditions}
+    return [condition for condition, names in reads.items() if names and names <= sizes]

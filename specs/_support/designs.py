@@ -54,10 +54,10 @@ def _call(function: Callable[..., Machine], values: Mapping[str, Any]) -> Machin
     return function(**{name: values[name] for name in signature_of(function).parameters})
 
 
-def selects_a_variation(name: str, values: Mapping[str, Any]) -> bool:
-    """Return whether these parameters of a spec ask for more than an edition and the sizes of its design.py."""
+def varying_parameters(name: str, values: Mapping[str, Any]) -> dict[str, Any]:
+    """Return those of these parameters of a spec that ask for more than an edition and the sizes of its design.py."""
     module = import_module(f"specs.{name}.machine")
     sizes = signature_of(module.design).parameters
     as_designed = of_edition(getattr(module, name), {}) | of_edition(varied_design(name), {})
     switches = (values.keys() & as_designed.keys()) - {EDITION, *sizes}
-    return any(shown(values[switch]) != shown(as_designed[switch]) for switch in switches)
+    return {key: shown(values[key]) for key in sorted(switches) if shown(values[key]) != shown(as_designed[key])}

@@ -10,7 +10,8 @@ from gangproof.runtime.cells import cell_label
 from gangproof.runtime.owners import owner_of
 from model.language import Machine, Variation
 from model.language.variations.inheritance import unchanged
-from specs._support.designs import selects_a_variation
+from model.results.wording import format_values
+from specs._support.designs import varying_parameters
 from specs._support.editions import EDITION, of_edition
 from specs._support.parameters import shown
 from specs.registry import SOURCE_DESIGNS
@@ -161,6 +162,8 @@ def _bundled_subject(machine: Machine, file: Path, values: Mapping[str, Any]) ->
         return _Subject(_SubjectKind.CODE if edition == "current" else _SubjectKind.OTHER, f"models {modelled}")
     if root.name not in SOURCE_DESIGNS or (edition is None and file.name != "design.py"):
         return _Subject(_SubjectKind.OTHER)
-    if is_varied or (edition and selects_a_variation(root.name, values)):
+    if is_varied:
         return _Subject(_SubjectKind.DOCUMENT, f"a variation of {_DOCUMENT}")
+    if edition and (varying := varying_parameters(root.name, values)):
+        return _Subject(_SubjectKind.DOCUMENT, f"{_OF_SCHEDULER}, but with {format_values(varying)}")
     return _Subject(_SubjectKind.DOCUMENT, f"{_DOCUMENT}, in design.py" if file.name == "design.py" else _OF_SCHEDULER)

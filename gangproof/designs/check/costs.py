@@ -10,6 +10,8 @@ from model.results.wording import listed, listed_briefly
 
 _MAX_CALLS: Final = 10
 """Of a run that is told in one sentence."""
+_MAX_SENTENCES: Final = 2
+"""More costs get a table."""
 
 
 def figure_text(most: int | None) -> str:
@@ -26,7 +28,10 @@ def calls_text(calls: Sequence[str]) -> str:
 def cost_blocks(costs: Mapping[str, Total], shown: str | None, *, verbose: bool = False) -> Iterator[Block]:
     """Yield the totals, and all steps of the run for the cost ``shown``. ``verbose`` adds the calls of each loop."""
     rows = [(total.cell if total.most != 0 else name, figure_text(total.most)) for name, total in costs.items()]
-    yield Table(("what the spec counts", "highest total in one run"), rows)
+    if len(rows) > _MAX_SENTENCES:
+        yield Table(("what the spec counts", "highest total in one run"), rows)
+    else:  # a total without a limit has its own sentence below
+        yield Lines([_total_text(name, total) for name, total in costs.items() if total.most is not None or shown])
     if shown is not None:
         yield from _whole_run(costs[shown])
         return
@@ -43,6 +48,14 @@ def cost_blocks(costs: Mapping[str, Total], shown: str | None, *, verbose: bool 
             python=f"The loop is in costs[{name!r}].trace",
         )
         yield Lines([f"{_loop_text(costs[name], verbose=verbose)}{also} {_fairness_text(costs[name])}", how])
+
+
+def _total_text(name: str, total: Total) -> str:
+    if total.most is None:
+        return f"The count {total.cell} has no limit."
+    if total.most == 0:
+        return f"The count {name} stays at 0 in every run."
+    return f"The count {total.cell} reaches at most {total.most:,} in one run."
 
 
 def _whole_run(total: Total) -> Iterator[Block]:

@@ -12,16 +12,17 @@ _VARIABLES_SHOWN = 10
 _VALUES_SHOWN = 10
 
 
-def why_never(blocked: BlockedAction) -> Block:
+def why_never(blocked: BlockedAction, *, with_places: bool) -> Block:
     """Return the fewest conditions of an action that are never true together."""
     among = _among(blocked)
+    texts = [_condition(conjunct) if with_places else conjunct.condition for conjunct in blocked.conjuncts]
     if not blocked.never_together:
         title = f"{blocked.action} needs all of these conditions, but they are never true together{among}:"
-        return Section(title, [Bullets([_condition(conjunct) for conjunct in blocked.conjuncts])])
-    if alone := [_condition(blocked.conjuncts[numbers[0]]) for numbers in blocked.never_together if len(numbers) == 1]:
+        return Section(title, [Bullets(texts)])
+    if alone := [texts[numbers[0]] for numbers in blocked.never_together if len(numbers) == 1]:
         which = "this condition, which is" if len(alone) == 1 else "these conditions, which are"
         return Section(f"{blocked.action} needs {which} never true{among}:", [Bullets(alone)])
-    conditions = [_condition(blocked.conjuncts[number]) for number in blocked.never_together[0]]
+    conditions = [texts[number] for number in blocked.never_together[0]]
     return Section(
         f"{blocked.action} needs these conditions, which are never true together{among}:", [Bullets(conditions)]
     )

@@ -7,13 +7,19 @@ lists its *main* properties with a sentence each, and shows last the violations 
 
 from collections.abc import Sequence
 from dataclasses import replace
+from typing import Final
 
 from gangproof.designs.selection import inherited_violations
+from model.explain.guards import blocking_amount
+from model.explore.coverage.blocked import conjuncts_of
 from model.language import Machine
 from model.results.leading import MainProperty
 from model.results.main_properties import main_properties
 from model.results.verdict import Outcome, Verdict
-from specs._support.subjects import remark_on_code, subject_of, untested_limits
+from specs._support.subjects import is_own, remark_on_code, subject_of, untested_limits
+
+_MAX_STATES: Final = 100_000
+"""A larger spec may have too many initial states to list."""
 
 
 def described(verdict: Verdict, built: Machine, names: Sequence[str], assumption: str) -> Verdict:
@@ -21,11 +27,27 @@ def described(verdict: Verdict, built: Machine, names: Sequence[str], assumption
     background = replace(
         verdict.background,
         about=subject_of(built),
+        is_own=is_own(built),
+        obstacle=_obstacle(verdict, built),
         main=_main_properties(verdict, built, names),
         see_also=remark_on_code(built),
     )
     inherited = replace(verdict.inherited, violations=inherited_violations(built, verdict))
     return replace(verdict, background=background, inherited=inherited, assumption=assumption)
+
+
+def _obstacle(verdict: Verdict, built: Machine) -> str:
+    """A condition that is never true is false at the start too, so that state can supply its numbers."""
+    unseen = verdict.audit.unseen
+    if verdict.outcome is not Outcome.VACUOUS or verdict.scopes or unseen is None:
+        return ""
+    blocked = next((each for each in unseen.blocked if each.action in verdict.never_fired[:1]), None)
+    if blocked is None or verdict.coverage.distinct_states > _MAX_STATES:
+        return ""
+    action = next(action for action in built.actions if action.name == blocked.action)
+    conjuncts = conjuncts_of(action)
+    never_true = [conjuncts[numbers[0]] for numbers in blocked.never_together if len(numbers) == 1]
+    return blocking_amount(built, action, never_true) if never_true else ""
 
 
 def _main_properties(verdict: Verdict, built: Machine, names: Sequence[str]) -> tuple[MainProperty, ...]:

@@ -67,7 +67,9 @@ def first_cause(verdict: Verdict) -> Iterator[Block]:
     if unseen is None or not verdict.coverage.complete:
         return
     # Actions are usually declared in the order of a run, so the later ones only wait for the first.
-    yield from (why_never(blocked) for blocked in unseen.blocked if blocked.action in verdict.never_fired[:1])
+    first = [blocked for blocked in unseen.blocked if blocked.action in verdict.never_fired[:1]]
+    yield verdict.background.obstacle
+    yield from (why_never(blocked, with_places=verdict.background.is_own) for blocked in first)
     if verdict.audit.strict:
         yield never_taken_text(unseen.values)
 
@@ -109,13 +111,10 @@ def _advice_on_vacuity(verdict: Verdict) -> Block:
     else:  # the headline or a warning says what to do
         return Hint(command="To list all properties, add --verbose")
     sizes = "" if verdict.scopes else sizes_text(verdict)
-    return Lines(
-        [
-            f"The check used {sizes}." if sizes else "",
-            f"Choose parameters with which {aim}, or correct the spec. If this is intended, add m.excuse({name}) to "
-            "the spec.",
-        ]
-    )
+    advice = f"Choose other values, so that {aim}"
+    if verdict.background.is_own:
+        advice += f", or correct the spec. If this is intended, add m.excuse({name}) to the spec"
+    return Lines([f"The check used {sizes}." if sizes else "", f"{advice}."])
 
 
 def _unused_text(verdict: Verdict, *, is_limit_told: bool = False) -> list[str]:

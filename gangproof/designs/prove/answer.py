@@ -221,7 +221,9 @@ def _left_out_hint(result: ProofRecord, left_out: Sequence[str]) -> Hint:
     supported = provable(result.family.machine) if result.family else []
     main = {claim.name for claim in result.main}
     candidates = sorted((name for name in left_out if name in supported), key=lambda name: name not in main)
-    if result.family and not candidates:
+    if result.family and not candidates and {*left_out} <= {c.name for c in result.family.machine.properties}:
+        statement += ", because such a proof cannot show that a situation can be reached"
+    elif result.family and not candidates:
         statement += ", because a proof for any size does not support that kind of property"
     elif not result.family:
         statement += ", because such a proof covers only what must be true after every step"

@@ -1,5 +1,7 @@
 """A violation has its property, its steps and its values, and the evidence names only what is to blame."""
 
+import re
+
 import pytest
 
 import gangproof
@@ -159,3 +161,31 @@ def test_manifests_say_first_that_they_leave_out_the_change_of_a_variation(tmp_p
     varied = gangproof.check(new, manifests=tmp_path / "varied").manifests
     assert varied.summary.endswith(plain.summary)
     assert "finish_pod" in varied.summary.removesuffix(plain.summary)
+
+
+def test_a_property_without_a_docstring_is_quoted_with_its_line():
+    def counter() -> Machine:
+        m = Machine("counter")
+        count = m.scalar("count", range(3), init=0)
+
+        @m.action
+        def add():
+            require(count < 2)
+            count.next = count + 1
+
+        @m.always
+        def stays_small():
+            return count < 2
+
+        return m
+
+    text = " ".join(str(gangproof.check(counter)).split())
+    assert re.search(r"The property says: count < 2 \(test_cause_first\.py:\d+\)", text)
+    assert "because, before this step, count = 1," in text
+
+
+@pytest.mark.extended
+def test_a_vacuous_bundled_spec_gives_the_numbers_and_asks_for_no_edit():
+    text = " ".join(str(gangproof.check("reservation", quota=2, capacity=3)).split())
+    assert "= 3, which is more than quota = 2" in text
+    assert "m.excuse" not in text

@@ -364,7 +364,9 @@ def test_a_goal_is_not_said_to_be_reached_in_every_set():
         def goal():
             return count == parts * amount
 
-    assert "goal can happen in some configurations" in " ".join(str(check_counter(declare)).split())
+    text = " ".join(str(check_counter(declare)).split())
+    assert "HOLDS: no property is violated. The check covered all" in text
+    assert "goal requires only that some run reaches its goal" in text
 
 
 def test_a_default_that_follows_a_range_is_not_given_as_one_value():

@@ -16,7 +16,7 @@ def test_the_command_reports_a_refinement(capsys: pytest.CaptureFixture[str]) ->
     assert run(["slice", "volcano", "capacity=3", "--verbose"]) == 0
     text = capsys.readouterr().out
     flat = " ".join(text.split())
-    assert re.match(r"spec: volcano \(.*?\) HOLDS: the simplified version of volcano allows every step", flat)
+    assert re.match(r"spec: volcano \(.*?\) HOLDS: the simplified version of volcano can do everything", flat)
     assert "with queues=2 jobs=2 size=3 minimum=2 capacity=3 drains=0." in flat
     states, seen, steps, stutters = documented_refinement("volcano", "capacity=3")
     assert f"all {steps} steps in the {states} states" in flat

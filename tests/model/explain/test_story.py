@@ -54,13 +54,14 @@ RELATIONS = {
     "not less than": operator.ge,
     "equal to": operator.eq,
 }
+OPENING = "(?:because, before this step, |because |and )?"
 COMPARISON = re.compile(
-    rf"(?:because )?(?P<left>[^:]+?) = (?P<a>-?\d+), which is (?P<relation>{'|'.join(RELATIONS)}) "
+    rf"{OPENING}(?P<left>[^:]+?) = (?P<a>-?\d+), which is (?P<relation>{'|'.join(RELATIONS)}) "
     r"(?:(?P<right>.+) = )?(?P<b>-?\d+)"
 )
 SUM = re.compile(r"(?P<name>.+?) = (?P<total>-?\d+): (?P<summands>-?\d+ for .+)")
 SUMMAND = re.compile(r"(?:^|, )(-?\d+)(?: for (.+?))??(?=, -?\d+ for |, -?\d+$|$)")
-ORDER = re.compile(r"(?:because )?(\w+) goes before (\w+) by (\w+) \((\S+) against (\S+)\)")
+ORDER = re.compile(rf"{OPENING}(\w+) goes before (\w+) by (\w+) \((\S+) against (\S+)\)")
 TRUTH = {"false": "0", "true": "1"}
 
 
@@ -376,7 +377,7 @@ def test_a_value_within_a_step_does_not_pass_for_that_of_a_state(size, name, fac
 
 def test_the_constants_stand_above_the_run():
     text = str(gangproof.check(cycle))
-    assert text.index("size 3, rank 0, home queue1") < text.index("1  admit()")
+    assert text.index("size = 3, rank = 0, home = queue1") < text.index("1  admit()")
     jobs, queues = story_of(cycle).constants
     assert (jobs.columns, jobs.rows[0]) == (("size", "rank", "home"), ("job1", ("3", "0", "queue1")))
     assert queues.rows == (("queue1, queue2", ("3",)),)
@@ -479,10 +480,9 @@ def turns(size: tuple[int, ...] = (5, 3, 2), points: tuple[int, ...] = (80, 65, 
 
 def test_a_loop_has_its_orders_and_shares():
     told = notes(story_of(turns, "preemption_stops"))
-    assert "because job1 goes before job2 by score (80 against 65)" in told
-    assert any(
-        re.fullmatch(r"because part\(job1\) = 5/6, which is more than part\(job[23]\) = 1/[23]", text) for text in told
-    )
+    assert "because, before this step, job1 goes before job2 by score (80 against 65)" in told
+    shares = rf"{OPENING}part\(job1\) = 5/6, which is more than part\(job[23]\) = 1/[23]"
+    assert any(re.fullmatch(shares, text) for text in told)
     assert "was_large(last)" in ending(story_of(turns, "large_jobs_stay"))
 
 
