@@ -5,7 +5,7 @@ from typing import Final
 
 from gangproof.output.document import Block, Code, Details, Hint, Lines, Medium, Only, Section, Status, Table
 from gangproof.runtime.english import counted
-from model.language.terms.properties import BUILT_IN, NO_FAULT
+from model.language.terms.properties import BUILT_IN, NO_FAULT, is_error_check
 from model.results.basis import Basis
 from model.results.display.runs import run_of
 from model.results.exclusion import Exclusion
@@ -143,7 +143,7 @@ def holding_text(names: Iterable[str], where: str = "", *, are_others: bool = Tr
 
     ``are_others`` says that the answer has named further properties.
     """
-    count = sum(name not in BUILT_IN for name in names)
+    count = sum(name not in BUILT_IN and not is_error_check(name) for name in names)
     other = "other " if are_others else ""
     holding = counted(count, f"{other}property holds", f"{other}properties hold")
     if not count:

@@ -231,3 +231,28 @@ def test_a_repair_of_the_fairness_gets_a_verdict_on_both_statements(fairness, sc
     assert (found.leading_name is None) == ("meets its own definition" in found.reason) == (verdict == "holds")
     for text in forms(found):
         assert verdict in text.rpartition("as redefined")[2][:60]
+
+
+def test_an_error_that_stops_an_action_is_not_credited_as_a_repair():
+    def spec(raises: bool) -> Machine:
+        m = Machine("taking")
+        free = m.scalar("free", range(3), init=0)
+        taken = m.scalar("taken", range(2), init=0)
+
+        @m.action
+        def take():
+            if raises:
+                require(min(n for n in (0, 1) if n < free) == 0)
+            taken.next = 1 - taken
+
+        @m.always
+        def safe():
+            return taken == 0
+
+        return m
+
+    found = gangproof.diff(spec(False), spec(True))
+    text = " ".join(str(found).split())
+    assert found.outcome is Outcome.VIOLATED
+    assert "take_is_well_defined" in text
+    assert not any(words in text for words in ("fixes", "fixed", "no longer fails", "m.excuse"))
