@@ -166,7 +166,7 @@ def run_everything(design, only):
     assert_rule(proof, {*excused, "deadlock_free"} if only else excused)
 
 
-@pytest.mark.slow
+@pytest.mark.extended
 @settings(max_examples=example_count(3, full=60), deadline=None)
 @given(designs, st.sampled_from([None, None, "within_quota", "no_partial_gang"]))
 def test_no_answer_is_green_beside_a_violation(design, only):
