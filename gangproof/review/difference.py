@@ -45,14 +45,19 @@ class Changes:
         return tuple(each for each in self.effects if each.regression)
 
     @property
+    def uncertain_gangs(self) -> list[str]:
+        """The gangs of which either review cannot tell whether they will start."""
+        diagnoses = (*self.before.diagnoses, *self.after.diagnoses)
+        return sorted({each.gang for each in diagnoses if each.outlook is Outlook.UNKNOWN})
+
+    @property
     def is_certain(self) -> bool:
         """Whether both reviews have an answer for every check and every gang."""
-        return not any(
+        return not self.uncertain_gangs and not any(
             not review.decided
             or review.timeout
             or review.cautions
             or (review.placed.result and review.placed.result.doubts)
-            or any(each.outlook is Outlook.UNKNOWN for each in review.diagnoses)
             for review in (self.before, self.after)
         )
 

@@ -178,7 +178,7 @@ def _gap_sentence(gap: Gap) -> str:
     return (
         f"In {gap.suboptimal:,} of {sample}, it starts less than the best possible placement. "
         f"Over all {gap.compared:,}, it falls short by {percent(gap.mean)} on average and {percent(gap.worst)} at "
-        "worst. Some of the random gangs count as several."
+        "worst. These figures count the gangs that start, and some random gangs have more weight than others."
     )
 
 

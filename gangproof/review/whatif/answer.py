@@ -42,7 +42,13 @@ def what_if_document(result: WhatIfRecord, *, verbose: bool = False) -> Iterator
         if changed.is_certain:
             yield f"{found}. The same gangs start now, and the checks of `gangproof review` have the same verdicts."
         else:
-            yield f"{found}, but cannot rule one out, because it has no certain answer for some gang or check."
+            gangs = changed.uncertain_gangs
+            cause = (
+                f"it cannot tell whether {series(gangs, _SHOWN)} will start" if gangs else "its review is incomplete"
+            )
+            yield (
+                f"{found}. It cannot rule one out, because {cause}. To see why, run gangproof review on the same input."
+            )
     yield paragraphs(_old_losses(result, verbose))
     if result.has_manifests and _needs_help(result):
         yield Only(Medium.TERMINAL, [Lines([_NEXT_STEP])])

@@ -60,7 +60,8 @@ def test_todays_volcano_says_that_it_has_no_weights(capsys: Capture, options: tu
 )  # fmt: skip
 def test_no_policy_ignores_weights_silently(capsys: Capture, command: str, warns: bool) -> None:
     run([*command.split(), WEIGHTED, "--json"])
-    assert any("weights of namespaces" in line for line in json.loads(capsys.readouterr().out)["warnings"]) is warns
+    ignored = "fair shares" if command.startswith("place") else "weights of namespaces"
+    assert any(ignored in line for line in json.loads(capsys.readouterr().out)["warnings"]) is warns
 
 
 def test_running_pods_count_for_their_namespace(capsys: Capture, tmp_path: Path) -> None:
