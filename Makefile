@@ -3,7 +3,7 @@
 #   lab              Install JupyterLab, and open the first notebook
 #   review           Review examples/spark-gangs and write report.html
 #   test             Run the quick tests, in about four minutes; FILE=PATH runs the tests of one file
-#   check            Run what CI runs: lint, test and test-extended, in about 40 minutes
+#   check            Run what CI runs: lint, test and test-extended, in about 32 minutes
 #   test-extended    Run the costlier tests that every change must pass
 #   test-external    Test with real programs; ONLY=peers selects one of those in CONTRIBUTING.md
 #   test-release     Run all tests, in one to three hours; after an interruption, go on with the parts that have not passed

@@ -196,9 +196,7 @@ def _why_endless(spec: Field, pod_sets: Sequence[PodSet]) -> str:
     plugins, roles = section(spec, "plugins").mapping(), [pods.name for _, pods in tasks]
     uses_ssh = "mpi" in plugins or ("ssh" in plugins and "pytorch" not in plugins)
     if (uses_ssh or "ray" in plugins or "ps" in roles) and len(roles) > 1 and needed == size:
-        return (
-            "nothing in spec.policies completes the Job, so pods that never exit may keep their resources"
-        )
+        return "nothing in spec.policies completes the Job, so pods that never exit may keep their resources"
     return ""
 
 
