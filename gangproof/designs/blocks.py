@@ -115,7 +115,7 @@ def also_violated(properties: Sequence[PropertyVerdict], told: PropertyVerdict |
 
 def without_fault_checks(names: Iterable[str]) -> list[str]:
     """Leave out the built-in checks for faulty steps. No spec declares them, so they would spoil a count."""
-    return [name for name in names if name not in NO_FAULT]
+    return [name for name in names if name not in NO_FAULT and not is_error_check(name)]
 
 
 def others_text(properties: Sequence[PropertyVerdict]) -> Block:
