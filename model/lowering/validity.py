@@ -107,7 +107,9 @@ def _sampled_counterexample(nodes: list[Node]) -> dict[Node, int] | None:
 def _solved_counterexample(nodes: list[Node]) -> dict[Node, int] | None:
     import z3
 
-    context = z3.Context()
+    from model.lowering.z3_context import Context
+
+    context = Context()
     solver = z3.Solver(ctx=context)
     solver.set("rlimit", _WORK, "ctrl_c", False)
     numbers = {}

@@ -8,6 +8,7 @@ from typing import Any, Final
 
 import z3
 
+from model.lowering.z3_context import Context
 from model.results.node import Node
 
 LOGIC = "QF_BV"
@@ -25,7 +26,7 @@ class Terms:
     """
 
     def __init__(self) -> None:
-        self.context: Final = z3.Context()
+        self.context: Final = Context()
 
     def truth(self, value: bool) -> Formula:
         """``value``."""

@@ -3,10 +3,14 @@
 z3's own handler replaces Python's during a query, and loses the signal if the query finishes before it notices. It is
 therefore turned off. Python's handler cannot run until the query returns, so a thread reads the signal from the wakeup
 descriptor and ends the query.
+
+Any thread can start the garbage collector, and z3 crashes if a term is freed during a query in its context. So the
+collector pauses while a query runs.
 """
 
 import contextlib
 import functools
+import gc
 import os
 import select
 import signal
@@ -39,22 +43,27 @@ class _Watcher:
         self.queries: set[_Query] = set()
         self._z3_setting = ""
         """z3's ``ctrl_c`` from before the running queries."""
+        self._was_collecting = False
         self.lock, self.has_work = threading.Lock(), threading.Event()
         threading.Thread(target=self._watch, name="ctrl-c", daemon=True).start()
 
     def add(self, query: _Query) -> None:
-        """Watch ``query``. z3's own handler is one setting for all threads, so the first query turns it off."""
+        """Watch ``query``. z3's handler and the collector serve all threads, so the first query turns them off."""
         with self.lock:
             if not self.queries:
                 self._z3_setting = z3.get_param("ctrl_c")
+                self._was_collecting = gc.isenabled()
             self.queries.add(query)
             z3.Z3_global_param_set("ctrl_c", "false")
+            gc.disable()
 
     def remove(self, query: _Query) -> None:
-        """Stop watching ``query``. The last one to end restores z3's setting."""
+        """Stop watching ``query``. The last one to end restores z3's handler and the collector."""
         with self.lock:
             if self.queries == {query}:
                 z3.Z3_global_param_set("ctrl_c", self._z3_setting)
+                if self._was_collecting:
+                    gc.enable()
             self.queries.discard(query)
 
     def _watch(self) -> None:

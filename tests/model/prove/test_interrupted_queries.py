@@ -1,6 +1,7 @@
 """Ctrl-C during a z3 query."""
 
 import contextlib
+import gc
 import itertools
 import os
 import signal
@@ -11,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 import z3
 
+from model.parameters.smt.arithmetic import Terms
 from model.parameters.smt.ctrl_c import ended_by_ctrl_c
 from model.parameters.smt.solving import INTERRUPTED, Deadline, OutOfTime, ask, limited_work
 
@@ -106,3 +108,46 @@ def test_overlapping_queries_give_z3_its_setting_back():
     with ThreadPoolExecutor(1) as pool:
         assert pool.submit(overlap).result() == "false"
     assert z3.get_param("ctrl_c") == before
+
+
+def test_no_other_thread_frees_a_term_during_a_query():
+    collectors = []
+    main = threading.current_thread()
+
+    def note(phase, _):
+        if threading.current_thread() is not main:
+            collectors.append(phase)
+
+    def allocate():
+        return len([[] for _ in range(5 * gc.get_threshold()[0])])
+
+    with ThreadPoolExecutor(1) as pool, ended_by_ctrl_c(z3.Context(), lambda: None):
+        gc.callbacks.append(note)
+        try:
+            pool.submit(allocate).result()
+        finally:
+            gc.callbacks.remove(note)
+    assert not collectors
+    assert gc.isenabled()
+
+
+@pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
+def test_no_term_is_freed_after_its_context_if_a_signal_ends_the_clean_up(monkeypatch):
+    deleted, freed_late = [], []
+    delete, release = z3.Z3_del_context, z3.Z3_dec_ref
+    gc.collect()
+
+    def delete_and_ring(pointer):
+        delete(pointer)
+        deleted.append(pointer)
+        raise TimeoutError
+
+    for module in (z3, z3.z3):
+        monkeypatch.setattr(module, "Z3_del_context", delete_and_ring)
+    monkeypatch.setattr(z3.z3, "Z3_dec_ref", lambda *term: freed_late.append(term) if deleted else release(*term))
+    cycle = [Terms().condition("any")]
+    cycle.append(cycle)
+    del cycle
+    gc.collect()
+    assert len(deleted) == 1
+    assert not freed_late

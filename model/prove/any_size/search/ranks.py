@@ -16,6 +16,7 @@ import z3
 from model.language import Const, Expr, Op, Read, Sort
 from model.language.terms.types import BOOL, INT, EnumType
 from model.language.terms.walking import free_symbols, operands
+from model.lowering.z3_context import Context
 from model.parameters.smt.solving import limited, limited_work
 from model.parameters.smt.terms import (
     ONE,
@@ -153,7 +154,7 @@ class RankSearch:
     ) -> dict[int, int]:
         """Positive weights of some of the terms ``numbers``. No move raises their sum, and one or as many as
         possible lower it. ``by_action`` counts only the actions of which all moves do."""
-        context = z3.Context()
+        context = Context()
         zero = z3.IntVal(0, context)
         weights = {number: z3.Int(f"weight {number}", context) for number in numbers}
         solver = z3.Optimize(ctx=context)
