@@ -426,7 +426,7 @@ def twisted(value):
         return not value if isinstance(value, bool) else value + 1
     if value is None:
         require(False)
-    return value[::-1] if type(value) in (tuple, list) else value
+    return value[::-1] if isinstance(value, (tuple, list)) and not hasattr(value, "_fields") else value
 
 
 def with_twist(helper):
