@@ -5,7 +5,7 @@ from typing import Final
 
 from gangproof.output.document import Block, Code, Details, Hint, Lines, Medium, Only, Section, Status, Table
 from gangproof.runtime.english import counted
-from model.language.terms.properties import BUILT_IN, NO_FAULT, is_error_check
+from model.language.terms.properties import DEADLOCK_FREE
 from model.results.basis import Basis
 from model.results.display.runs import run_of
 from model.results.exclusion import Exclusion
@@ -113,17 +113,17 @@ def also_violated(properties: Sequence[PropertyVerdict], told: PropertyVerdict |
     )
 
 
-def without_fault_checks(names: Iterable[str]) -> list[str]:
-    """Leave out the built-in checks for faulty steps. No spec declares them, so they would spoil a count."""
-    return [name for name in names if name not in NO_FAULT and not is_error_check(name)]
+def names_of_interest(properties: Sequence[PropertyVerdict]) -> list[str]:
+    """Return the names without the checks for errors, which would spoil a count, unless there are no others."""
+    others = [result for result in properties if not result.is_error_check]
+    return [result.name for result in others or properties]
 
 
 def others_text(properties: Sequence[PropertyVerdict]) -> Block:
     """Name or count the properties that are not violated."""
-    lines = [holding_text([result.name for result in properties if result.outcome is Outcome.HOLDS])]
+    lines = [holding_text(result for result in properties if result.outcome is Outcome.HOLDS)]
     for outcome, state in ((Outcome.UNKNOWN, "undecided"), (Outcome.VACUOUS, "not put to the test")):
-        names = [result.name for result in properties if result.outcome is outcome]
-        names = without_fault_checks(names) or names
+        names = names_of_interest([result for result in properties if result.outcome is outcome])
         if len(names) > _MAX_NAMED:
             lines.append(Hint(f"{len(names)} other properties are {state}", command=_HOW_TO_LIST))
         elif names:
@@ -134,16 +134,16 @@ def others_text(properties: Sequence[PropertyVerdict]) -> Block:
 def others_hold_text(properties: Iterable[PropertyVerdict], main: Sequence[MainVerdict]) -> Block:
     """Count the properties that hold and have no row among the ``main`` ones."""
     in_table = {verdict.name for verdict in main}
-    names = [result.name for result in properties if result.outcome is Outcome.HOLDS and result.name not in in_table]
-    return holding_text(names, are_others=bool(in_table))
+    others = [result for result in properties if result.outcome is Outcome.HOLDS and result.name not in in_table]
+    return holding_text(others, are_others=bool(in_table))
 
 
-def holding_text(names: Iterable[str], where: str = "", *, are_others: bool = True) -> Block:
+def holding_text(properties: Iterable[PropertyVerdict], where: str = "", *, are_others: bool = True) -> Block:
     """Count these properties, which hold, perhaps ``where``. The figure must match the spec, so no built-in one counts.
 
     ``are_others`` says that the answer has named further properties.
     """
-    count = sum(name not in BUILT_IN and not is_error_check(name) for name in names)
+    count = sum(not result.is_error_check and result.name != DEADLOCK_FREE for result in properties)
     other = "other " if are_others else ""
     holding = counted(count, f"{other}property holds", f"{other}properties hold")
     if not count:

@@ -16,6 +16,7 @@ from model.results.wording import assignment
 
 if TYPE_CHECKING:
     from model.difference import Difference
+    from model.results.claimed import Claimed
     from model.results.proof import Proof
 
 
@@ -45,12 +46,21 @@ def restricted(machine: Machine, verdict: Verdict, names: Collection[str]) -> Ve
 
 def with_selection[P: Proof](machine: Machine, proof: P, names: Sequence[str]) -> P:
     """Return ``proof``, led by ``names`` or else by the main properties. They excuse actions as in `restricted`."""
-    proof = replace(proof, main=main_properties(machine, names))
+    proof = replace(proof, claimed=_with_generated_marked(proof.claimed, machine), main=main_properties(machine, names))
     if not (names and proof.unreached.never_fired):
         return proof
     inheritance = Inheritance(machine)
     own = tuple(name for name in proof.unreached.never_fired if name in inheritance.own_actions)
     return replace(proof, unreached=replace(proof.unreached, never_fired=own)) if inheritance.has_own_parts else proof
+
+
+def _with_generated_marked(rows: Sequence[Claimed], machine: Machine) -> tuple[Claimed, ...]:
+    """The provers know a property only by its name, but an answer counts only those that the spec declares."""
+    generated = {claim.name for claim in machine.properties if claim.is_generated}
+    return tuple(
+        replace(row, verdict=replace(row.verdict, is_generated=True)) if row.verdict.name in generated else row
+        for row in rows
+    )
 
 
 def with_warning_of_faults[P: Proof](proof: P, machine: Machine) -> P:

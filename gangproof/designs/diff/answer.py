@@ -291,7 +291,7 @@ def _properties(found: Difference) -> Iterator[Block]:
     yield Lines([Table(("property", "old", "new", "change"), rows), legend if is_any_vacuous else ""])
     told = {change.name for change in found.notable}
     told.update(name for name, *_ in (property_table(found.counts)[1] if found.counts else ()))
-    others = [change.name for change in found.properties if change.name not in told]
+    others = [change.latest for change in found.properties if change.name not in told]
     yield Lines([holding_text(others, " in both specs", are_others=bool(told))])
 
 

@@ -47,7 +47,7 @@ from gangproof.runtime.english import counted
 from model.results.basis import Basis
 from model.results.claimed import Claimed
 from model.results.main_properties import MAX_LISTED, provable
-from model.results.verdict import Outcome, changed
+from model.results.verdict import Outcome, PropertyVerdict, changed
 from model.results.wording import listed
 
 _IN_WORDS: Final = {Outcome.VACUOUS: "not put to the test"}
@@ -168,18 +168,19 @@ def reasons(result: ProofRecord, *, but: Claimed | None = None) -> Iterator[Bloc
     Only the first cause of UNKNOWN is told, because the others often repeat its advice. ``but`` is told elsewhere.
     """
     main = {verdict.name for verdict in result.main_verdicts}
-    names: dict[tuple[Outcome, str], list[str]] = {}
+    by_reason: dict[tuple[Outcome, str], list[PropertyVerdict]] = {}
     for verdict in result.properties:
         has_reservation = verdict.basis is Basis.RESERVATION and verdict.name in main
         is_told_elsewhere = but is not None and but.verdict.name == verdict.name
         if (has_reservation or verdict.outcome in (Outcome.UNKNOWN, Outcome.VACUOUS)) and not is_told_elsewhere:
-            names.setdefault((verdict.outcome, verdict.how), []).append(verdict.name)
+            by_reason.setdefault((verdict.outcome, verdict.how), []).append(verdict)
     is_cause_told, further = but is not None, list[str]()
-    for (outcome, how), alike in names.items():
+    for (outcome, how), alike in by_reason.items():
+        names = [verdict.name for verdict in alike]
         if outcome is not Outcome.UNKNOWN:
-            yield f"{named(alike, 'properties')} ({_IN_WORDS.get(outcome, outcome.value)}): {how}."
+            yield f"{named(names, 'properties')} ({_IN_WORDS.get(outcome, outcome.value)}): {how}."
         elif is_cause_told:
-            further += alike
+            further += names
         else:
             is_cause_told = True
             yield not_proved_text(alike, how)

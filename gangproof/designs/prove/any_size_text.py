@@ -36,7 +36,7 @@ def claim_text(family: SpecFamily, report: SliceReport | None, proof: Proof) -> 
     found = proof.any_size
     if proof.outcome is not Outcome.HOLDS or found is None:
         return unknown_text(proof)
-    proved = f"{subject_text([verdict.name for verdict in proof.properties])} proved"
+    proved = f"{subject_text(proof.properties)} proved"
     if family.any_values:
         return f"{proved} {_extent(found, proof)}"
     sizes = covered_text(found) or "at the given sizes only, because no single parameter sets a size"

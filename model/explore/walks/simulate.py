@@ -8,6 +8,7 @@ import time
 from collections import deque
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import replace
 from typing import Final
 
 import numpy as np
@@ -181,7 +182,8 @@ class _Verdicts:
             event = Event(EventKind.STEP if p.kind is PropertyKind.STEP else EventKind.ALWAYS, p.name)
             premises = [self._number(Event(EventKind.PREMISE, p.name, i)) for i in range(len(p.premises))]
             idle = any(number not in self._total.first for number in premises)
-            return self._universal(event, kind, ", but its condition was never true" if idle else "")
+            verdict = self._universal(event, kind, ", but its condition was never true" if idle else "")
+            return replace(verdict, is_generated=p.is_generated)
         return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, "random runs cannot check this property")
 
     def _universal(self, event: Event, kind: str, suffix: str = "") -> PropertyVerdict:

@@ -32,11 +32,6 @@ DOES_NOT_APPLY = "no case with these parameters"
 """The note on a property that HOLDS although a premise is never true, because its ``must_apply`` is False."""
 
 
-def is_error_check(name: str) -> bool:
-    """Return whether this is the name of a property that the language generates, to find errors in a spec's code."""
-    return name.rstrip("_").endswith("_is_well_defined")
-
-
 class PropertyKind(enum.Enum):
     """When the condition of a property must hold. Each value is the name of a decorator of `Machine`."""
 
