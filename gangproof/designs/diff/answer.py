@@ -12,7 +12,8 @@ from gangproof.designs.blocks import (
     warning_lines,
 )
 from gangproof.designs.diff.costs import cost_table, costed_sets, same_costs
-from gangproof.designs.diff.headline import adds_an_error, effect_in_scope, extent, how_far_fixed, where
+from gangproof.designs.diff.gains import adds_an_error
+from gangproof.designs.diff.headline import effect_in_scope, extent, how_far_fixed, where
 from gangproof.designs.diff.ranges_counts import examples, property_table
 from gangproof.designs.diff.record import DiffRecord
 from gangproof.designs.diff.runs import (
@@ -84,7 +85,7 @@ def diff_blocks(found: DiffRecord, shown: str | None, *, verbose: bool = False) 
         yield from failing_run(part, name, lead=_scope(found, part))
     else:
         trace = None
-    if healed and not is_gain_first and not adds_an_error(found):
+    if healed and not is_gain_first:
         part = found.part_with(found[healed[0]].old)
         yield healed_briefly(part, healed[0], found.where(part))
     if found.draws is not None and found.draws.exclusion is not None:
@@ -279,10 +280,7 @@ def _scope(found: Difference, part: Difference) -> str:
 def _properties(found: Difference) -> Iterator[Block]:
     rows: list[_Row] = []
     for change in found.notable:
-        healed = (
-            "perhaps only due to the error" if adds_an_error(found) else f"fixed{how_far_fixed(found, change.name)}"
-        )
-        rows += _rows(change, change.described(healed=healed))
+        rows += _rows(change, change.described(healed=f"fixed{how_far_fixed(found, change.name)}"))
     verdicts = (
         each for c in found.notable for each in (c.old, c.new, c.old_statement, c.new_statement) if each is not None
     )

@@ -14,6 +14,7 @@ from typing import Final
 
 from gangproof.designs.check.costs import calls_text
 from gangproof.designs.diff.answer import healed_names, notes
+from gangproof.designs.diff.gains import HiddenByError
 from gangproof.designs.diff.record import DiffRecord
 from gangproof.designs.diff.runs import begins_with, healing
 from gangproof.output.document import Block, Bullets, Heading, Headline, StepRow, Steps
@@ -89,7 +90,9 @@ def _where(part: Difference) -> str:
 
 
 def _tally_of_one(found: Difference) -> Tally:
-    tally, facts = Tally(), set(facts_of(found))
+    # `facts_of` reads only the verdicts, and so also has a gain that the record has withdrawn.
+    withdrawn = {Fact(FactKind.HEALED, c.name) for c in found.properties if isinstance(c, HiddenByError)}
+    tally, facts = Tally(), set(facts_of(found)) - withdrawn
     tally.counts.update(facts)
     tally.offer(found, facts)
     return tally

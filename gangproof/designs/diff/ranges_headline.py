@@ -79,7 +79,7 @@ def lead_in(found: DifferenceInRanges, name: str) -> str:
 
 
 def _finding(found: DifferenceInRanges) -> list[str]:
-    gains = [] if headline.adds_an_error(found) else list(_gains(found))
+    gains = list(_gains(found))
     if found.outcome is Outcome.VIOLATED:
         finding = ", but ".join(" and ".join(phrases) for phrases in (gains, list(_losses(found))) if phrases)
     elif found.outcome is Outcome.HOLDS:

@@ -7,6 +7,7 @@ from gangproof.designs.check.result import Checked
 from gangproof.designs.diff.answer import below_headline, diff_blocks
 from gangproof.designs.diff.comment import comment_blocks
 from gangproof.designs.diff.costs import cost_table, costed_sets, same_costs
+from gangproof.designs.diff.gains import without_doubtful_gains
 from gangproof.designs.diff.json import diff_answer
 from gangproof.designs.diff.ranges_answer import ranges_blocks, ranges_comment
 from gangproof.designs.diff.ranges_counts import property_table
@@ -102,7 +103,7 @@ def _checked(verdict: Verdict, called: str) -> Checked:
 def diffed(found: Difference, names: tuple[str, str]) -> Diffed:
     """Return the engine's result and its parts as answers. ``names`` are what the user calls the specs."""
     answers = replace(
-        found,
+        without_doubtful_gains(found),
         old=_checked(found.old, called=names[0]),
         new=_checked(found.new, called=names[1]),
         scopes=tuple(diffed(part, names) for part in found.scopes),

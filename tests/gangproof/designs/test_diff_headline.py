@@ -7,6 +7,7 @@ import pytest
 
 import gangproof
 from gangproof import Outcome
+from gangproof.designs.diff.json import diff_answer
 from model.difference.evidence import NO_EFFECT
 from model.language import Machine, require, strong, weak
 from tests.helpers.gangproof.command_line import answer
@@ -233,26 +234,84 @@ def test_a_repair_of_the_fairness_gets_a_verdict_on_both_statements(fairness, sc
         assert verdict in text.rpartition("as redefined")[2][:60]
 
 
+def taking(raises: bool = False, free: int = 0):
+    """With ``raises``, `take` fails if nothing is free, and is repaired otherwise."""
+    m = Machine("taking")
+    left = m.scalar("left", range(3), init=free)
+    taken = m.scalar("taken", range(3), init=0)
+
+    @m.action
+    def take():
+        if raises:
+            require(min(n for n in (0, 1) if n < left) == 0)
+        taken.next = (1 if raises else 2) if taken == 0 else 0
+
+    @m.always
+    def safe():
+        return taken < 2
+
+    return m
+
+
 def test_an_error_that_stops_an_action_is_not_credited_as_a_repair():
-    def spec(raises: bool) -> Machine:
-        m = Machine("taking")
-        free = m.scalar("free", range(3), init=0)
-        taken = m.scalar("taken", range(2), init=0)
-
-        @m.action
-        def take():
-            if raises:
-                require(min(n for n in (0, 1) if n < free) == 0)
-            taken.next = 1 - taken
-
-        @m.always
-        def safe():
-            return taken == 0
-
-        return m
-
-    found = gangproof.diff(spec(False), spec(True))
+    found = gangproof.diff(taking(), taking(raises=True))
     text = " ".join(str(found).split())
     assert found.outcome is Outcome.VIOLATED
     assert "take_is_well_defined" in text
     assert not any(words in text for words in ("fixes", "fixed", "no longer fails", "m.excuse"))
+    assert "no longer fails" not in found.markdown()
+    assert not found.healed
+    (safe,) = (change for change in diff_answer(found)["properties"] if change["name"] == "safe")
+    assert (safe["change"], safe["no_longer_fails"]) == ("undecided", [])
+
+
+def test_the_counts_do_not_credit_an_error_as_a_repair():
+    found = gangproof.diff(taking, new_parameters={"raises": True}, free=gangproof.Between(0, 0))
+    written = diff_answer(found)
+    counts = written["ranges"]["changes"]["safe"]
+    assert (counts["healed"], counts["unknown"]) == (0, 1)
+    assert all(example["change"] != "healed" for example in written["directions"]["properties"])
+    assert "no longer fails" not in str(found) + found.markdown()
+
+
+def test_a_repair_counts_if_it_also_shows_in_a_configuration_without_the_error():
+    def scoped(raises: bool = False, free: int = 0):
+        m = taking(raises, free)
+        m.scope("roomy", "Something is free.", free=1)
+        return m
+
+    found = gangproof.diff(scoped, new_parameters={"raises": True}, scopes=True)
+    assert found.outcome is Outcome.VIOLATED
+    assert found.healed == ("safe",)
+    assert [part.healed for part in found.scopes] == [(), ("safe",)]
+
+
+def test_a_property_of_the_user_is_no_error_check_whatever_its_name():
+    def spec(step: int = 1):
+        m = Machine("naming")
+        count = m.scalar("count", range(3), init=0)
+
+        @m.action
+        def toggle():
+            count.next = step if count == 0 else 0
+
+        @m.always
+        def never_one():
+            return count != 1
+
+        @m.always
+        def count_is_well_defined():
+            return count != 2
+
+        return m
+
+    found = gangproof.diff(spec(1), spec(2))
+    assert (found.healed, found.broke) == (("never_one",), ("count_is_well_defined",))
+    assert "fixes never_one" in found.reason
+    assert "1 other property holds" in str(gangproof.check(spec(1)))
+
+
+@pytest.mark.parametrize("answer_for", [gangproof.check, gangproof.prove])
+def test_each_engine_marks_the_generated_checks(answer_for):
+    result = answer_for(taking(raises=True, free=1))
+    assert [verdict.name for verdict in result.properties if verdict.is_generated] == ["take_is_well_defined"]
