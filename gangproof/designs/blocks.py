@@ -170,4 +170,7 @@ def exclusion_lines(exclusion: Exclusion) -> Lines:
     lines: list[Block] = []
     if exclusion.missing_actions:
         lines.append(f"In this configuration, {listed_briefly(exclusion.missing_actions)} can never happen.")
-    return Lines([*lines, Section(exclusion.advice, [Code(exclusion.code)])])
+    lines.append(Section(exclusion.advice, [Code(exclusion.code)]))
+    if exclusion.is_guess:
+        lines.append("That condition is a guess from only two configurations, so check that it names the real cause.")
+    return Lines(lines)

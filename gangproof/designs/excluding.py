@@ -2,6 +2,7 @@
 
 import inspect
 from collections.abc import Collection, Sequence
+from dataclasses import replace
 from typing import Final
 
 from gangproof.designs.specs import Instance
@@ -43,7 +44,10 @@ def exclusion_of(
     if not missing_actions:
         return None
     comparison = separating(to_exclude, to_keep, [parameter.name for parameter in parameters_of(instance.function)])
-    return None if comparison is None else _written(instance, comparison, missing_actions)
+    if comparison is None:
+        return None
+    has_other_sets = any(point not in (fault, given) for point in (*to_exclude, *to_keep))
+    return replace(_written(instance, comparison, missing_actions), is_guess=not has_other_sets)
 
 
 def _written(instance: Instance, comparison: Greater, missing_actions: tuple[str, ...]) -> Exclusion:

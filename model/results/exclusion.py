@@ -23,6 +23,8 @@ class Exclusion:
     missing_actions: tuple[str, ...] = ()
     in_words: str = ""
     """What ``line`` or ``assumption`` excludes, such as "size is more than quota"."""
+    is_guess: bool = False
+    """Whether the comparison was chosen from only two sets, so that it may well blame the wrong parameter."""
 
     @property
     def advice(self) -> str:

@@ -3,6 +3,8 @@
 import pytest
 
 import gangproof
+from gangproof.runtime.deadline import OutOfTime
+from model.prove.any_size.search.refutation import Refuter
 
 SPEC = """
 from model.language import Machine, Sort, require
@@ -48,3 +50,18 @@ def test_the_line_does_not_blame_a_parameter_that_is_only_as_large_as_the_cause(
     path.write_text(SPEC)
     result = gangproof.prove(str(path), any_size=True, any_values=True)
     assert result.exclusion.line == "if size > quota: raise ValueError"
+    assert not result.exclusion.is_guess
+
+
+@pytest.mark.extended
+def test_the_line_is_called_a_guess_if_time_runs_out_before_it_is_tested(tmp_path, monkeypatch):
+    def run_out_of_time(*_):
+        raise OutOfTime("the time limit was reached")
+
+    monkeypatch.setattr(Refuter, "_neighbours", run_out_of_time)
+    path = tmp_path / "design.py"
+    path.write_text(SPEC)
+    result = gangproof.prove(str(path), any_size=True, any_values=True)
+    assert result.outcome is gangproof.Outcome.VIOLATED
+    assert result.exclusion.is_guess
+    assert "guess" in str(result)
