@@ -28,7 +28,7 @@ from model.language.terms.independence import are_independent
 from model.language.terms.types import BOOL, INT
 from model.language.terms.walking import walk
 from model.language.translation import flow
-from model.language.translation.checks import mark, stop_at_first
+from model.language.translation.checks import mark, needs_since, stop_at_first
 from model.language.translation.conditions import Condition, both, either, exists, for_all, mentions, negation
 from model.language.translation.demands import Need
 from model.language.translation.flow import State
@@ -72,7 +72,7 @@ def passes_at_once(loop: Loop, scope: Repetition) -> Iterator[Any]:
 
     end = flow.capture(loop.frame)
     updates, guards = recording.updates[first_update:], recording.guards[first_guard:]
-    needs = reading.needs[start_of_pass.needs :]
+    needs = needs_since(start_of_pass)
     needed = [expr for need in needs for expr in need.expressions]
     if any(mentions(expr, placeholders) for expr in needed):
         scope.give_up()

@@ -42,6 +42,11 @@ def mark() -> Mark:
     return Mark(len(reading.needs), len(reading.recording.conditions), len(reading.premises), len(reading.binders))
 
 
+def needs_since(start: Mark) -> list[Need]:
+    """Return the needs that were noted after the point ``start``."""
+    return current().needs[start.needs :]
+
+
 def stop_at_first(needs: Sequence[Need], deciding: Sequence[Item]) -> None:
     """Python goes through some items only up to the first that is ``deciding``, so it may not come to ``needs``."""
     for need in needs:

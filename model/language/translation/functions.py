@@ -22,7 +22,7 @@ from model.language.terms.properties import AllCases
 from model.language.terms.sorts import is_sort
 from model.language.terms.types import BOOL, INT, EnumType
 from model.language.translation import items as contents
-from model.language.translation.checks import stop_at_first
+from model.language.translation.checks import mark, needs_since, stop_at_first
 from model.language.translation.comparisons import as_number, equal, identical, is_symbolic, ordered, truth
 from model.language.translation.compiling import translated
 from model.language.translation.conditions import Condition, both, either, exists, for_all, named, negation
@@ -44,7 +44,7 @@ from model.language.translation.iteration import Generated, assume, each_item, e
 from model.language.translation.operators import binary, unpacked
 from model.language.translation.operators import item as item_of
 from model.language.translation.ranges import range_of
-from model.language.translation.reading import current, refuse
+from model.language.translation.reading import refuse
 from model.language.translation.values import (
     UNSET,
     Either,
@@ -100,16 +100,15 @@ def any_of(values: Any) -> Condition:
 
 def _tested(values: Any, *, until: bool) -> Iterator[tuple[Item, Condition]]:
     """Yield the items with their truth. Python stops at the first whose truth is ``until``."""
-    needs, tested = current().needs, []
-    first_need = len(needs)
+    start, tested = mark(), []
     for item in each_item(values):
         tested.append((item, truth(item.value)))
         yield tested[-1]
         if item.is_present is True and tested[-1][1] is until:
             break
-    if len(needs) > first_need:
+    if needs := needs_since(start):
         deciding = [item.where(is_true if until else negation(is_true)) for item, is_true in tested]
-        stop_at_first(needs[first_need:], deciding)
+        stop_at_first(needs, deciding)
 
 
 def _any_in_halves(cases: list[Condition]) -> Condition:
@@ -184,12 +183,12 @@ def _next(values: Any, default: Any = UNSET, /) -> Any:
             "next() takes a generator expression here, as in next((j for j in Job if waits[j]), None). For a value "
             "per element, use m.constant"
         )
-    items, first_need = [], len(current().needs)
+    start, items = mark(), []
     for item in each_item(values):
         items.append(item)
         if item.is_fixed and values.step is not unchanged and not _needs_translation(values.source):
             break
-    stop_at_first(current().needs[first_need:], items)
+    stop_at_first(needs_since(start), items)
     is_empty = contents.is_empty(items)
     if is_empty is True and default is UNSET:
         refuse("this generator is always empty. Give next() a default")

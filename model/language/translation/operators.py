@@ -19,7 +19,7 @@ from model.language.terms.sorts import is_sort
 from model.language.terms.types import BOOL, EnumType
 from model.language.terms.variables import Scalar, Table, VariableBase
 from model.language.translation import items
-from model.language.translation.checks import stop_at_first
+from model.language.translation.checks import mark, needs_since, stop_at_first
 from model.language.translation.comparisons import as_number, equal, identical, is_symbolic, ordered, truth
 from model.language.translation.compiling import translated
 from model.language.translation.conditions import Condition, both, negation
@@ -180,11 +180,10 @@ def _contains(container: Any, wanted: Any) -> Any:
 
 def _search(values: Any, wanted: Any) -> Condition:
     """Python runs a generator only up to the first match, and so meets no error after that."""
-    needs = current().needs
-    first_need = len(needs)
+    start = mark()
     found = items_of(values)
-    if len(needs) > first_need:
-        stop_at_first(needs[first_need:], [item.where(truth(equal(item.value, wanted))) for item in found])
+    if needs := needs_since(start):
+        stop_at_first(needs, [item.where(truth(equal(item.value, wanted))) for item in found])
     return items.contains(found, wanted)
 
 
