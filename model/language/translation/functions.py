@@ -40,7 +40,7 @@ from model.language.translation.containers import (
 )
 from model.language.translation.flow import demand
 from model.language.translation.items import Item
-from model.language.translation.iteration import Generated, assume, each_item, expect_no_none_among, items_of, unchanged
+from model.language.translation.iteration import Generated, assume, each_item, expect_numbers, items_of, unchanged
 from model.language.translation.operators import binary, unpacked
 from model.language.translation.operators import item as item_of
 from model.language.translation.ranges import range_of
@@ -120,7 +120,7 @@ def _any_in_halves(cases: list[Condition]) -> Condition:
 def sum_of(values: Any, /, start: Any = 0) -> Any:
     """``sum``."""
     items = items_of(values)
-    expect_no_none_among(items)
+    expect_numbers(items)
     total = contents.total(items)
     return total if type(start) is int and start == 0 else binary(start, "add", total)
 

@@ -298,10 +298,22 @@ def expect_not_none(*operands: Any) -> None:
             expect(negation(is_none(operand)))
 
 
+def expect_finite(value: Any) -> None:
+    """Call this for an operand of arithmetic, which the engines have only for integers.
+
+    That must be an error at once, since nothing may use the result: ``cost < math.inf`` does not even read ``cost``.
+    """
+    if is_infinite(value):
+        expect(value.condition if isinstance(value, Either) else False)
+    if isinstance(value, Either):
+        expect_finite(value.first)
+
+
 def needed(value: Any) -> Any:
     """Like `definite`, for an operand of the user's own operation."""
     if isinstance(value, Either):
         expect_not_none(value)
+        expect_finite(value)
     return definite(value)
 
 

@@ -393,6 +393,33 @@ def test_what_cannot_be_translated_is_an_error_in_its_line(body):
     ],
 )
 def test_a_step_in_which_python_would_raise_is_not_well_defined(body):
+    assert_fails_only_if_three_are_free(body)
+
+
+_COST = "never = float('inf')\ncost = need[a] if free < 3 else never\n"
+
+
+@pytest.mark.parametrize(
+    "result",
+    ["cost + 1", "2 * cost", "-cost", "abs(cost)", "sum([cost, 1])", "sum(never for j in Job if free == 3)"],
+)
+def test_arithmetic_on_infinity_does_not_pass_for_a_finite_number(result):
+    assert_fails_only_if_three_are_free(f"{_COST}held[a] = 1 if {result} < never else 2")
+
+
+@pytest.mark.parametrize(
+    "use",
+    [
+        "if cost < never:\n    held[a] = cost + 1",
+        "require(cost != never)\nheld[a] = cost + 1",
+        "held[a] = sum(n for n in (cost, 1) if n < never)",
+    ],
+)
+def test_arithmetic_after_a_test_for_infinity_is_no_error(use):
+    assert disagreement(Program(_COST + use), states=20) is None
+
+
+def assert_fails_only_if_three_are_free(body):
     semantics = Semantics(machine_of(Program(body)))
     (check,) = (claim for claim in semantics.machine.properties if claim.is_generated)
 
