@@ -93,11 +93,15 @@ class Review:
     """Set by ``with_draws``, which also adds its violations to ``checks`` and ``loops``."""
     may_miss_loops: bool = False
     """Whether the search for eviction loops gave up."""
+    uncertain_gangs: tuple[str, ...] = ()
+    """In a comparison: the gangs that may be worse off than before, although no effect shows it."""
 
     @property
     def decided(self) -> bool:
-        """Whether every check has an answer and the optimum is proved."""
-        if self.timeout or self.may_miss_loops or (self.draws and self.draws.outcome is DrawsOutcome.UNKNOWN):
+        """Whether every check has an answer and the optimum is proved, and nothing may hide a regression."""
+        if self.timeout or self.uncertain_gangs or self.may_miss_loops:
+            return False
+        if self.draws and self.draws.outcome is DrawsOutcome.UNKNOWN:
             return False
         return self.placed.proven and all(
             check.is_drawn or check.has_no_gangs or check.outcome is not Outcome.UNKNOWN for check in self.checks

@@ -22,6 +22,7 @@ from gangproof.runtime.diagnostic import Diagnostic
 from model.results.verdict import Outcome
 from reference.cluster import Cluster, Queue, Resources
 from reference.cluster.settings import Settings
+from reference.errors import series
 
 ABSENT = "absent"
 _PERMANENT = (Outlook.NEVER, Outlook.STUCK)
@@ -44,23 +45,6 @@ class Changes:
         """Gangs that are newly pending, blocked or evicted, new violations, and more findings of a lint rule."""
         return tuple(each for each in self.effects if each.regression)
 
-    @property
-    def uncertain_gangs(self) -> list[str]:
-        """The gangs of which either review cannot tell whether they will start."""
-        diagnoses = (*self.before.diagnoses, *self.after.diagnoses)
-        return sorted({each.gang for each in diagnoses if each.outlook is Outlook.UNKNOWN})
-
-    @property
-    def is_certain(self) -> bool:
-        """Whether both reviews have an answer for every check and every gang."""
-        return not self.uncertain_gangs and not any(
-            not review.decided
-            or review.timeout
-            or review.cautions
-            or (review.placed.result and review.placed.result.doubts)
-            for review in (self.before, self.after)
-        )
-
     def __repr__(self) -> str:
         return f"<Changes: {len(self.effects)}, of which regressions: {len(self.regressions)}>"
 
@@ -81,7 +65,7 @@ def changes(before: Review, after: Review) -> Changes:
 
 
 def compare_reviews(build_before: Callable[[], Review], build_after: Callable[[], Review]) -> Changes:
-    """Build and compare two reviews. If any search of the command has run out of time, the second is undecided."""
+    """Build and compare two reviews. If something may hide a regression, the second is undecided."""
     with time_share(1 / 2):
         before = _without_empty_verdicts(build_before())
     found = changes(before, _without_empty_verdicts(build_after()))
@@ -89,7 +73,41 @@ def compare_reviews(build_before: Callable[[], Review], build_after: Callable[[]
         caution = f"a regression may be missing, because {total.timeout}"
         after = replace(found.after, timeout=total.timeout, cautions=(*found.after.cautions, caution))
         return replace(found, after=after)
+    if not found.regressions and (gangs := _uncertain_gangs(found.before, found.after)):
+        caution = f"a regression may be missing, because gangproof cannot tell when {series(gangs, 3)} will start"
+        after = replace(found.after, uncertain_gangs=gangs, cautions=(*found.after.cautions, caution))
+        return replace(found, after=after)
     return found
+
+
+def _uncertain_gangs(before: Review, after: Review) -> tuple[str, ...]:
+    """Return the gangs that may be worse off, although no effect shows it.
+
+    The checks are not enough for that: if one gang can never start, that verdict is VIOLATED on both sides, whatever
+    becomes of the others.
+    """
+    old, new = _outlooks(before), _outlooks(after)
+    undecided = _without_outlook(before) | _without_outlook(after)
+    uncertain = {name for name, now in new.items() if name in undecided and now.outlook is not Outlook.WAIT}
+    for name in new.keys() & before.placed.cluster.gangs().keys():
+        if _may_start_later(old.get(name), new[name]):
+            uncertain.add(name)
+    return tuple(sorted(uncertain))
+
+
+def _without_outlook(review: Review) -> set[str]:
+    """Return the gangs that may or may not ever start. That it depends on the order or on a timeout is an answer."""
+    if any(check.result.question is Question.NEVER_STARTS and check for check in review.checks):
+        return set()
+    unknown = (gang for gang in review.diagnoses if gang.outlook is Outlook.UNKNOWN)
+    return {gang.gang for gang in unknown if not (gang.depends_on_order or gang.risk)}
+
+
+def _may_start_later(was: Diagnosis | None, now: Diagnosis) -> bool:
+    """Return whether it is open if a gang starts at once only before the change. ``was`` is None if it does start."""
+    if was is None:
+        return now.status.is_open
+    return was.status.is_open and not (was.is_race and now.is_race)
 
 
 def _without_empty_verdicts(review: Review) -> Review:

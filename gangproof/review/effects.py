@@ -124,7 +124,8 @@ def doubt_list(changed: Changes, caveat_limit: int | None = None, *, verbose: bo
     """Return what may hide other effects."""
     sides: dict[str, list[str]] = {}
     for side, review in (("before", changed.before), ("after", changed.after)):
-        undecided = [] if review.decided or review.timeout else [_why_undecided(review)]
+        has_caution = review.timeout or review.uncertain_gangs
+        undecided = [] if review.decided or has_caution else [_why_undecided(review)]
         for caution in dict.fromkeys((*undecided, *review.cautions)):
             sides.setdefault(caution, []).append(side)
     lines = [f"caution, {' and '.join(own)}: {caution}" for caution, own in sides.items()]

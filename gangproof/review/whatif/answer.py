@@ -37,18 +37,12 @@ def what_if_document(result: WhatIfRecord, *, verbose: bool = False) -> Iterator
     yield paragraphs(harms)
     if changed and changed.effects:
         yield effect_list(changed, verbose=verbose)
-    elif changed:
+    elif changed and result.changes_cluster:
         found = f"gangproof found no {'other ' if harms or result.loops else ''}effect of the change"
-        if changed.is_certain:
-            yield f"{found}. The same gangs start now, and the checks of `gangproof review` have the same verdicts."
+        if result.may_hide_regression:
+            yield f"{found}, but cannot rule one out. To see why, run gangproof review on the same input."
         else:
-            gangs = changed.uncertain_gangs
-            cause = (
-                f"it cannot tell whether {series(gangs, _SHOWN)} will start" if gangs else "its review is incomplete"
-            )
-            yield (
-                f"{found}. It cannot rule one out, because {cause}. To see why, run gangproof review on the same input."
-            )
+            yield f"{found}. The change delays no gang that starts now, and alters no verdict of `gangproof review`."
     yield paragraphs(_old_losses(result, verbose))
     if result.has_manifests and _needs_help(result):
         yield Only(Medium.TERMINAL, [Lines([_NEXT_STEP])])

@@ -138,10 +138,15 @@ class WhatIfRecord(AboutCluster):
             return False
         if self.no_evictions and any(each.evicts for each in self.gangs):
             return False
-        is_open = self.comparison and self.changes_cluster and _may_hide_regression(self.comparison)
+        is_open = Outlook.UNKNOWN in outlooks or self.may_hide_regression
+        return None if is_open or self.unanswered or self.refusing_budgets else True
+
+    @property
+    def may_hide_regression(self) -> bool:
+        """Whether something may get worse that the answer does not show."""
         if self.may_miss_loops:
-            return None
-        return None if Outlook.UNKNOWN in outlooks or is_open or self.unanswered or self.refusing_budgets else True
+            return True
+        return self.comparison is not None and self.changes_cluster and _may_hide_regression(self.comparison)
 
 
 def _may_hide_regression(comparison: Changes) -> bool:
@@ -149,7 +154,7 @@ def _may_hide_regression(comparison: Changes) -> bool:
         {each.result.question: each.result.verdict for each in side.checks if not each.has_no_gangs}
         for side in (comparison.before, comparison.after)
     )
-    if comparison.after.timeout or Verdict.UNKNOWN in after.values():
+    if comparison.after.timeout or comparison.after.uncertain_gangs or Verdict.UNKNOWN in after.values():
         return True
     return any(before.get(question) is Verdict.UNKNOWN for question in after if after[question] is Verdict.VIOLATED)
 

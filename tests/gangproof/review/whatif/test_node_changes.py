@@ -128,8 +128,38 @@ def test_a_completed_job_has_finished(asked):
 
 @pytest.mark.extended
 @pytest.mark.parametrize("is_modelled", [True, False])
-def test_the_same_gangs_are_said_to_start_only_if_that_is_certain(is_modelled, asked):
-    more = {} if is_modelled else {"schedulerName": "unknown-scheduler"}
-    result = asked(*NODES, gang("kubernetes", "g", 2, **more), add_nodes={"n1": 1})
+@pytest.mark.parametrize("has_violation", [True, False])
+def test_a_gang_without_an_answer_may_hide_a_regression(is_modelled, has_violation, asked):
+    """Beside a gang that can never start, the verdicts are the same whatever happens to another."""
+    hopeless = gang("kubernetes", "huge", 20) if has_violation else []
+    other = gang("kubernetes", "g", 2, **({} if is_modelled else claims.FROM_TEMPLATE))
+    result = asked(*NODES, hopeless, other, drain=["n1"])
     assert not result.comparison.effects
-    assert ("The same gangs start" in " ".join(str(result).split())) is is_modelled
+    assert result.exit_status == (0 if is_modelled else 3)
+    assert ("cannot rule one out" in " ".join(str(result).split())) is not is_modelled
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("is_modelled", "status"), [(True, 0), (False, 3)])
+def test_a_review_of_the_same_drain_agrees(is_modelled, status, tmp_path):
+    gangs = [
+        gang("kubernetes", "huge", 20),
+        gang("kubernetes", "g", 2, **({} if is_modelled else claims.FROM_TEMPLATE)),
+    ]
+    before, after = (written(tmp_path / f"{count}.json", [NODES[:count], *gangs]) for count in (2, 1))
+    assert gangproof.review_cluster(before, after, require_pair=True).exit_status == status
+
+
+@pytest.mark.extended
+def test_a_change_that_removes_the_doubt_about_a_gang_is_acceptable(asked, tmp_path):
+    objects = [claims.device_class(), claims.device_slice("n1", 2), gang("kubernetes", "g", 2, **claims.FROM_TEMPLATE)]
+    patch = written(tmp_path / "template.json", [claims.claim_template()])
+    assert asked(*NODES, *objects, gang("kubernetes", "huge", 20), patches=[patch]).exit_status == 0
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("system", ["yunikorn", "kueue"])
+def test_a_race_that_exists_with_and_without_a_change_hides_nothing(system, asked):
+    spare = claims.machine("spare") | {"spec": {"unschedulable": True}}
+    rivals = [gang(system, name, 6) for name in "ab"]
+    assert asked(*NODES, spare, settings(system), *rivals, drain=["spare"]).exit_status == 0
