@@ -17,6 +17,7 @@ from reference.manifests.assembly.disagreements import disagreements
 from reference.manifests.assembly.foreign_pods import ForeignPods
 from reference.manifests.assembly.named_nodes import note_named_nodes
 from reference.manifests.assembly.peers import note_missing_services
+from reference.manifests.assembly.resizes import resize_doubts
 from reference.manifests.assembly.uncounted_usage import gpu_share_doubts, usage_doubts
 from reference.manifests.assembly.unread import unread_caveats
 from reference.manifests.autoscalers import read_node_pools
@@ -47,6 +48,7 @@ def finish_cluster(builder: ClusterBuilder, claims: Claims, foreign: ForeignPods
     diagnostics.caveats.update(dict.fromkeys(disagreements(cluster, contents)))
     diagnostics.caveats.update(dict.fromkeys(usage_doubts(builder, cluster)))
     diagnostics.caveats.update(dict.fromkeys(gpu_share_doubts(builder, cluster)))
+    diagnostics.caveats.update(dict.fromkeys(resize_doubts(builder, cluster, claims)))
     diagnostics.caveats.update(dict.fromkeys(unread_caveats(diagnostics.unread.values(), cluster)))
     diagnostics.caveats.update(
         dict.fromkeys(empty_spread_doubts(builder.index, cluster.system, contents.derived.members))

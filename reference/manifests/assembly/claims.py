@@ -66,12 +66,20 @@ class Claims:
         rules = replace(rules, affinity_terms=both(rules.affinity_terms, pod.claimed.terms))
         request = with_one_pod(shape.request if shape else Resources())
         if (rules, request) not in self._candidates:
-            # Kueue's flavors may add tolerations.
-            is_kueue, nodes = self._builder.setup.system == "kueue", self._named.values()
-            usable = (node for node in nodes if node.admits(rules) or (is_kueue and not node.why_not_selected(rules)))
+            usable = (node for node in self._named.values() if self._may_admit(node, rules))
             slots = ((node.name, _slots(node.capacity, node.counted(request))) for node in usable)
             self._candidates[rules, request] = {name: count for name, count in slots if count}
         return self._candidates[rules, request]
+
+    def may_use(self, gang: Application, name: str) -> bool:
+        """Return whether a node could hold some pod of a gang, if it were empty."""
+        node = self._builder.nodes[name]
+        groups = (group for group in gang.task_groups if self._may_admit(self._named[name], group.constraints))
+        return any(node.counted(group.pod_resource).fits_in(node.capacity) for group in groups)
+
+    def _may_admit(self, node: Node, rules: Constraints) -> bool:
+        """Kueue's flavors may add tolerations."""
+        return node.admits(rules) or (self._builder.setup.system == "kueue" and not node.why_not_selected(rules))
 
     def caveats(self, cluster: Cluster) -> Iterator[Caveat]:
         """Yield the caveats that depend on the queues, the scheduler's settings and the other gangs."""
@@ -80,6 +88,7 @@ class Claims:
         members, competition = self._builder.collection.derived.members, _Competition(cluster)
         waiting = {name: [pod for pod in pods if pod.is_waiting] for name, pods in members.items()}
         strays = [name for name, pods in waiting.items() if any(pod.claimed.may_stray for pod in pods)]
+        drawn_on = sorted(self._device_claims.nodes_with_uncounted_usage() & self._named.keys())
         for gang in cluster.applications:
             asked = sorted({name for each in gang.task_groups for name in each.min_resource} & self._resources)
             pods = waiting.get(gang.name, ())
@@ -87,6 +96,7 @@ class Claims:
             has_volumes = any(pod.claimed.has_volumes for pod in pods)
             found = list(_volcano_caveats(cluster, asked, has_devices=has_devices, has_volumes=has_volumes))
             found += self._unlisted_caveats(has_devices=has_devices, has_volumes=has_volumes)
+            found += self._usage_caveat(gang, drawn_on)
             if asked and not competition.has_room(gang):
                 found += (each for name in asked for each in competition.caveats(gang, name))
             if (tied := next((pod for pod in pods if pod.claimed.origin), None)) and not competition.has_room(gang):
@@ -102,6 +112,12 @@ class Claims:
         if (count := len(matching(pod.claimed.terms, self._named.values()))) < len(self._named):
             text = f"{pod.claimed.origin} reaches {count} of {len(self._named)} nodes"
             yield Caveat("volume affinity", text, effects=Effect.NONE)
+
+    def _usage_caveat(self, gang: Application, drawn_on: Sequence[str]) -> Iterator[Caveat]:
+        """Yield a caveat if a gang may use a node that has less room than we count, because of its devices."""
+        if node := next((name for name in drawn_on if self.may_use(gang, name)), ""):
+            text = f"claimed devices may take resources such as CPUs or memory from node {node}, which is not counted"
+            yield Caveat("nodeAllocatableResources", text, is_about_input=True)
 
     def _unlisted_caveats(self, *, has_devices: bool, has_volumes: bool) -> Iterator[Caveat]:
         for resource in self._builder.collection.snapshots.unlisted_for_claims:

@@ -24,6 +24,8 @@ from reference.parsing.pruning import REMOVED
 RESOURCE_CLAIM: Final = ("resource.k8s.io", "ResourceClaim")
 CLAIM_TEMPLATE: Final = ("resource.k8s.io", "ResourceClaimTemplate")
 SUBJECT: Final = "spec.resourceClaims"
+NODE_RESOURCES_OF_POD: Final = ("extraNodeAllocatableResources", "nodeAllocatableResourceClaimStatuses")
+"""The present and the earlier key in a pod's status for what its devices take from its node, such as CPUs."""
 _QUOTA: Final = ".deviceclass.resource.k8s.io/devices"
 _ADD: Final = (
     "add the output of `kubectl get deviceclasses,resourceslices,resourceclaims,resourceclaimtemplates -A -o yaml`"
@@ -127,6 +129,15 @@ class DeviceClaims:
         for name in sorted({each["NoExecute"] for each in taints if "NoExecute" in each}):
             text = f"DeviceTaintRule {name} may evict the pods that use its devices"
             yield Caveat("DeviceTaintRule", text, effects=Effect.EVICTS)
+
+    def nodes_with_uncounted_usage(self) -> set[str]:
+        """Return the nodes from which devices take resources such as CPUs, now or once a waiting pod gets them."""
+        bound = (pod for pod in self._pods if pod.is_bound)
+        nodes = {pod.node for pod in bound if any(pod.source.peek("status", key) for key in NODE_RESOURCES_OF_POD)}
+        is_claimed = any(pod.is_waiting for pod in self._demands)
+        if is_claimed or not self._requested.isdisjoint(self._devices.extended):
+            nodes |= self._devices.nodes_that_devices_draw_on()
+        return nodes
 
     def _is_counted(self, name: str, system: str) -> bool:
         return self._devices.supply(name).is_counted and system != "yunikorn"

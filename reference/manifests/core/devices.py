@@ -28,6 +28,11 @@ NAMES_ATTRIBUTES: Final = "gangproof.dev/names-all-attributes"
 """The annotation of a ResourceSlice in a snapshot that still names each attribute whose value it has dropped."""
 _MAY_BE_DROPPED: Final = "this snapshot may lack the attribute: take a new one, without --anonymize"
 _SPECIAL: Final = ("taints", "consumesCounters", "allowMultipleAllocations", "bindingConditions")
+NODE_RESOURCES_OF_DEVICE: Final = ("nodeAllocatableResources", "nodeAllocatableResourceMappings")
+"""The present and the earlier key for what a device takes from its node, such as CPUs.
+
+The API server drops them unless the feature gate DRANodeAllocatableResources is on.
+"""
 Device = tuple[str, str, str]
 """Its driver, pool and name."""
 
@@ -170,6 +175,11 @@ class Devices:
                 device = listed.get("basic") or listed  # v1beta1
                 found[*_pool(spec), text_at(listed, "name") or str(len(found))] = text_at(spec, "nodeName"), device
         return found
+
+    def nodes_that_devices_draw_on(self) -> set[str]:
+        """Return the nodes with a device that takes some of the node's own resources when it is allocated."""
+        published = self._published.values()
+        return {node for node, device in published if any(map(device.mapping().get, NODE_RESOURCES_OF_DEVICE))}
 
     def added_to(self, node: Node) -> Node:
         """Return the node with its extended resources. One that a device plugin reports keeps that amount."""

@@ -38,7 +38,7 @@ _RARE_SETTINGS: Final = ("seLinuxOptions", "sysctls", "windowsOptions")
 
 def pod_security_caveats(spec: Field, annotations: Mapping[str, str], namespace: str, index: Index) -> Iterator[Caveat]:
     """Yield a caveat if a pod that does not exist yet may break the level of its namespace."""
-    level = _enforced_level(namespace, index)
+    level = enforced_level(namespace, index)
     if level not in ("baseline", "restricted"):
         return
     faults = list(_beyond_baseline(spec, annotations))
@@ -69,7 +69,8 @@ def defaults_in(configuration: Field) -> list[Field]:
     return [section(plugin, "configuration") for plugin in plugins if plugin.get("configuration")]
 
 
-def _enforced_level(namespace: str, index: Index) -> str:
+def enforced_level(namespace: str, index: Index) -> str:
+    """Return the level of a namespace. It is empty if the input shows none."""
     home = index.find(CORE, "Namespace", namespace)
     level = home.labels().raw.get(_LEVEL, "") if home else ""
     for configuration in index.pod_security_defaults:

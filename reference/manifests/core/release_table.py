@@ -112,6 +112,8 @@ KUBERNETES_COUNTS_EMPTY_SPREAD_SELECTOR: Final = Since("1.38")
 """From the first release and before the second, a spread rule with ``labelSelector: {}`` counts no pods (#141340)."""
 KUBERNETES_HAS_STRICT_HIERARCHIES: Final = Since("1.38")
 """No group in a tree may be looser than its parent (#142719)."""
+KUBERNETES_PREEMPTS_FOR_RESIZE: Final = Since("1.38")
+"""The feature gate InPlacePodVerticalScalingSchedulerPreemption is on by default (#143158)."""
 
 # Kueue
 
@@ -219,6 +221,8 @@ VOLCANO_SCORES_CHANGE_OF_BALANCE: Final = Since("1.16")
 
 # YuniKorn
 
+YUNIKORN_HARDENS_PLACEHOLDERS: Final = Since("1.9")
+"""Its placeholder pods meet the Pod Security level ``restricted`` (YUNIKORN-3132)."""
 YUNIKORN_IGNORES_USER_LABEL: Final = Since("1.10")
 """Only the annotation ``user.info`` names the user (YUNIKORN-3311)."""
 

@@ -90,8 +90,17 @@ def container_statuses(status: Field | None) -> Iterator[tuple[str, dict[str, ob
 
 def is_resize_infeasible(status: Field) -> bool:
     """Return whether the kubelet has refused the pod's resize for good."""
+    return _has_pending_resize(status, "Infeasible")
+
+
+def is_resize_deferred(status: Field) -> bool:
+    """Return whether the pod's resize waits for room on its node."""
+    return _has_pending_resize(status, "Deferred")
+
+
+def _has_pending_resize(status: Field, reason: str) -> bool:
     conditions = status.mappings_of("conditions")
-    return any(each.get("type") == "PodResizePending" and each.get("reason") == "Infeasible" for each in conditions)
+    return any(each.get("type") == "PodResizePending" and each.get("reason") == reason for each in conditions)
 
 
 def _requests(resources: Field | None) -> Resources:

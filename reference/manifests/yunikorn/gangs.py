@@ -37,7 +37,7 @@ from reference.manifests.yunikorn.labels import (
 )
 from reference.manifests.yunikorn.lost_pods import minimum_after_losses
 from reference.manifests.yunikorn.origins import OriginFinder
-from reference.manifests.yunikorn.placeholders import as_admitted
+from reference.manifests.yunikorn.placeholders import as_admitted, placeholder_security_caveats
 from reference.manifests.yunikorn.runs import failed_application_hold
 from reference.manifests.yunikorn.task_groups import (
     note_unknown_members,
@@ -161,5 +161,7 @@ class GangReader:
                 self.without_placeholders.append(status.name)
             else:
                 self.reserving.append((gang, active))
+                for caveat in placeholder_security_caveats(gang.name, origin.namespace, self._builder):
+                    self._diagnostics.caveat(origin.source, caveat)
         if any(pod.is_waiting for pod in placeholders):
             self._queues.note_namespace_quota(gang, origin)

@@ -5,10 +5,12 @@ add a default request to it or refuse it, and its namespace may add a node selec
 annotation defines the task groups.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from reference.cluster import (
+    Caveat,
+    Effect,
     Reason,
     TaskGroup,
 )
@@ -18,7 +20,9 @@ from reference.manifests.core.amounts import largest
 from reference.manifests.core.constraints import read_constraints
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE
+from reference.manifests.core.pod_security import enforced_level
 from reference.manifests.core.pods import Pod
+from reference.manifests.core.release_table import YUNIKORN_HARDENS_PLACEHOLDERS
 from reference.manifests.core.requests import effective_request
 from reference.manifests.core.shape import Shape
 from reference.manifests.quantity import kubernetes_quantity
@@ -36,6 +40,17 @@ def placeholder_refusal(origin: Pod, groups: Sequence[TaskGroup], pods: list[Pod
         return None
     refusals = (rejection(_new_placeholder(origin, group, index), origin.namespace, index) for group in groups)
     return next(filter(None, refusals), None)
+
+
+def placeholder_security_caveats(gang: str, namespace: str, builder: ClusterBuilder) -> Iterator[Caveat]:
+    """Yield a caveat if Pod Security refuses a gang's new placeholders, unless the API server exempts YuniKorn."""
+    is_too_old = YUNIKORN_HARDENS_PLACEHOLDERS.is_ahead_of(builder.release)
+    if is_too_old and enforced_level(namespace, builder.index) == "restricted":
+        text = (
+            f"namespace {namespace} enforces the Pod Security level restricted, and may refuse the placeholders of "
+            f"YuniKorn before {YUNIKORN_HARDENS_PLACEHOLDERS.first}, which then schedules the pods one by one"
+        )
+        yield Caveat("Pod Security", text, gang, effects=Effect.BLOCKS | Effect.ADMITS_IF_POSSIBLE | Effect.SPLITS_GANG)
 
 
 def as_admitted(origin: Pod, group: TaskGroup, members: list[Pod], builder: ClusterBuilder) -> TaskGroup:

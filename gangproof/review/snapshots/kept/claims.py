@@ -33,6 +33,7 @@ _DEVICE: Final = only(
     attributes=Map(KEY, only("string int bool version")),
     capacity=Map(KEY, only("value")),
     **each_of("taints consumesCounters allowMultipleAllocations bindingConditions", PRESENCE),
+    **dict.fromkeys(devices.NODE_RESOURCES_OF_DEVICE, PRESENCE),
 )
 _REQUEST: Final = only(
     "allocationMode count adminAccess",

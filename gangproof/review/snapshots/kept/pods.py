@@ -35,6 +35,7 @@ from gangproof.review.snapshots.rules import (
     fields,
     only,
 )
+from reference.manifests.core.device_claims import NODE_RESOURCES_OF_POD
 from reference.manifests.core.images import scheduler_image
 from reference.manifests.core.pod_security import MET_LEVEL, met_level
 from reference.manifests.core.storage import OLD_CLASS, SELECTED_NODE
@@ -134,6 +135,7 @@ POD_STATUS: Final = only(
     "phase reason startTime",
     nominatedNodeName=NAME,
     **each_of("resourceClaimStatuses extendedResourceClaimStatus", only(name=NAME, resourceClaimName=NAME)),
+    **dict.fromkeys(NODE_RESOURCES_OF_POD, PRESENCE),
     conditions=conditions(with_message="PodScheduled"),  # the scheduler's own reason
     **each_of("containerStatuses initContainerStatuses", _CONTAINER_STATUS),
 )
