@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from typing import Final
 
-from gangproof.analysis.profiles.registry import release_of
+from gangproof.analysis.profiles.registry import release_for_pods
 from gangproof.analysis.profiles.releases import Release
 from gangproof.output.answer import Answer
 from gangproof.runtime.diagnostic import Diagnostic, with_code
@@ -50,7 +50,7 @@ class AboutCluster(Answer):
     @property
     def release(self) -> Release | None:
         """The running release of the cluster's scheduler, and what the policies of this answer model."""
-        return as_modelled_by(release_of(self.snapshot.system, self.snapshot.release), self.policy_names)
+        return as_modelled_by(release_for_pods(self.snapshot.system, self.snapshot.release), self.policy_names)
 
     @property
     def has_unapplied_manifests(self) -> bool:

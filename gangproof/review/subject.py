@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from gangproof.analysis.profiles.registry import release_of
+from gangproof.analysis.profiles.registry import release_for_pods, release_of
 from gangproof.analysis.profiles.releases import Release
 from gangproof.inputs.loading import is_ray_input
 from gangproof.review.lint.rules import Finding, cluster_findings, ray_findings
@@ -51,6 +51,8 @@ class Subject:
     @property
     def release(self) -> Release | None:
         """The running and the modelled release of the system."""
+        if isinstance(self.question, Cluster):
+            return release_for_pods(self.system.value, self.question.release)
         return release_of(self.system.value, self.question.release)
 
     @property

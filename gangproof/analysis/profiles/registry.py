@@ -9,7 +9,8 @@ from __future__ import annotations
 
 import pkgutil
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Final, override
+from dataclasses import replace
+from typing import TYPE_CHECKING, Final
 
 from gangproof.analysis.profiles.autoscaling import autoscaler_caveats
 from gangproof.analysis.profiles.profile import Profile
@@ -84,23 +85,21 @@ def releases_of(system: str) -> Releases | None:
     return releases
 
 
-class _StandIn(Release):
-    """A release of a system that has no model of its own, so that its version does not explain the model."""
-
-    @override
-    def sentence(self) -> str:
-        if self.running is None:
-            return f"Every version of {self.system} is modelled as {self.modelled}."
-        return super().sentence()
-
-
 def release_of(system: str, tag: str) -> Release | None:
     """Return the running and the modelled release of a system."""
     if system in STAND_INS:
-        release = Releases(system, f"{STAND_INS[system]} (a stand-in)").describe(tag)
-        return _StandIn(release.system, release.running, release.modelled)
+        return Releases(system, f"{STAND_INS[system]} (a stand-in)").describe(tag)
     releases = releases_of(system)
     return releases.describe(tag) if releases else None
+
+
+def release_for_pods(system: str, tag: str) -> Release | None:
+    """Return `release_of` for an answer about pods. Those of KAI or Ray are placed by the model of another system."""
+    release = release_of(system, tag)
+    if release is None:
+        return None
+    policy = DEFAULT_POLICIES.get(system) or STAND_INS[system]
+    return replace(release, has_own_model=system_of(policy) == system)
 
 
 def installation_caveats(cluster: Cluster, policy: str, schedule: Callable[[], Placement]) -> tuple[Caveat, ...]:

@@ -124,19 +124,25 @@ class Difference:
 
 @dataclass(frozen=True, slots=True)
 class Release:
-    """The release that runs, and the one that the answer is computed for. ``running`` is None if it is unknown."""
+    """The release that runs, and the one that the answer is computed for. ``running`` is None if it is unknown.
+
+    ``has_own_model`` is false if the model of another system places the pods. No version of this one is assumed then.
+    """
 
     system: str
     running: str | None
     modelled: str
+    has_own_model: bool = True
 
     def __str__(self) -> str:
         runs = self.running or "(version unknown)"
         return f"{self.system} {runs}, modelled as {self.modelled}"
 
     def sentence(self) -> str:
-        """Say which version of the scheduler an answer is about."""
+        """Say which version of the scheduler an answer is about. It is empty if none is known or assumed."""
         modelled = f"commit {self.modelled}" if re.match(r"[0-9a-f]{8}\b", self.modelled) else self.modelled
+        if self.running is None and not self.has_own_model:
+            return ""
         if self.running is None:
             return f"The input shows no version of {self.system}, so it is modelled as {modelled}."
         if self.running == self.modelled:

@@ -65,13 +65,7 @@ def pending_document(report: PendingRecord, *, verbose: bool = False) -> Iterato
     if not report.explanation:
         yield Details("Every pending gang and note", lambda: _tables(report))
     yield validation_line(verbose and report.has_unapplied_manifests)
-    yield release_sentence(report.release) if verbose or not _is_release_unrelated(report) else ""
-
-
-def _is_release_unrelated(report: PendingRecord) -> bool:
-    """Where kube-scheduler places the pods of a Ray cluster, the version that is assumed for Ray says nothing."""
-    release = report.release
-    return bool(release and release.system == "Ray" and release.running is None and report.policy == "kubernetes")
+    yield release_sentence(report.release)
 
 
 def _of_size(report: PendingRecord, size: _Size, verbose: bool) -> Iterator[Block]:

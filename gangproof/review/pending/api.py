@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
 from gangproof.analysis.eviction_loops import eviction_loops
-from gangproof.analysis.profiles.registry import default_policy, release_of
+from gangproof.analysis.profiles.registry import default_policy, release_for_pods, release_of
 from gangproof.analysis.start_status import start_status
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
@@ -126,7 +126,7 @@ def explain_pending(
     return replace(
         report,
         warnings=loaded.warnings_with(report.caveats),
-        release=release_of(read.system, read.release),
+        release=release_for_pods(read.system, read.release),
         owner=read.owners().get(report.explanation.gang) if report.explanation else None,
         display_names=read.display_names(),
         has_unapplied_manifests=read.has_unapplied_manifests,

@@ -410,3 +410,13 @@ def test_a_change_that_the_model_does_not_follow_is_a_doubt(file, objects, image
 @pytest.mark.parametrize("objects", [[*hosts("f", "g"), job("a"), job("b")], incomplete_slice()])
 def test_an_unknown_release_of_kueue_may_have_the_later_changes(file, objects):
     assert "release admits" in {caveat.subject for caveat in gangproof.schedule(file(*objects)).caveats}
+
+
+@pytest.mark.extended(cases=1)
+@pytest.mark.parametrize("command", ["schedule", "explain_pending", "place", "compare", "what_if"])
+def test_no_version_of_ray_is_assumed_where_kube_scheduler_places_its_pods(file, command):
+    ray_cluster = ray_cluster_without_room()[-1] | {"metadata": {"name": "r"}}
+    question = {"add_nodes": {"n": 1}} if command == "what_if" else {}
+    result = getattr(gangproof, command)(file(node("n"), ray_cluster), **question)
+    assert result.release.system == "Ray"
+    assert result.release.modelled not in str(result)
