@@ -143,11 +143,12 @@ def _against_violation(result: Result, analysis: Analysis, budget: Budget) -> Di
     """Return a doubt if there is one about every violation, and about every gang that cannot start."""
     pools = NodePools(analysis, budget)
     if result.question is Question.NEVER_STARTS:
-        reasons = (pair for each in result.violations for pair in each.reasons.items())
         support, jobs = analysis.support, SeparateJobs(analysis, budget)
         doubts = (
             _against_refusal(name, why, analysis, _narrowed(support, jobs, name, analysis), pools, budget)
-            for name, why in reasons
+            or _freed_by_release(name, each, analysis)
+            for each in result.violations
+            for name, why in each.reasons.items()
         )
     else:
         violations = result.violations if result.question is not Question.QUOTA else ()
@@ -163,14 +164,22 @@ def _against_violation(result: Result, analysis: Analysis, budget: Budget) -> Di
 
 
 def _started_by_release(found: Violation, question: Question, analysis: Analysis) -> Diagnostic | None:
-    """Return why the user's release may avoid a future violation, by starting whole what the model starts in part."""
-    if found.in_snapshot:
-        return None
+    """Return why the user's release may avoid or end a violation, by starting whole what the model starts in part."""
     doubts = [analysis.support.started_by_release(name) for name in found.reasons]
-    # A deadlock needs each of its gangs, but any one gang below its minimum is a violation.
-    if question is Question.BELOW_MINIMUM and not all(doubts):
+    # A deadlock needs each of its gangs, but any one gang below its minimum is a violation, and one that is so now is
+    # a fact.
+    if question is Question.BELOW_MINIMUM and (found.in_snapshot or not all(doubts)):
         return None
     return next(filter(None, doubts), None)
+
+
+def _freed_by_release(name: str, found: Violation, analysis: Analysis) -> Diagnostic | None:
+    """Return why the user's release may start a gang that waits only in other orders than the likeliest one.
+
+    The differences of a release are looked for in that order, so such a gang shares the doubts of those beside it.
+    """
+    doubt = _started_by_release(found, Question.NEVER_STARTS, analysis)
+    return doubt if doubt and analysis.present().has_started(name) else None
 
 
 def _narrowed(support: Support, jobs: SeparateJobs, name: str, analysis: Analysis) -> Support:

@@ -113,10 +113,10 @@ def _has_hard_topology(app: Application) -> bool:
 
 def _with_topology_below_higher_priority(now: Prediction) -> list[Application]:
     running = now.cluster.running if "preempt" in _settings(now).actions else ()
+    stated = {group.name for group in _settings(now).pod_groups if group.has_topology}  # even if it restricts nothing
+    with_topology = (app for app in now.pending() if app.all_topology or app.name in stated)
     return [
-        app
-        for app in now.pending()
-        if app.all_topology and any(pod.queue == app.queue and pod.priority < app.priority for pod in running)
+        app for app in with_topology if any(pod.queue == app.queue and pod.priority < app.priority for pod in running)
     ]
 
 

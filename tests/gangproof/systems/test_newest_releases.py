@@ -10,7 +10,8 @@ from bench.peers.kueue.clusters import HOST, kueue_object
 from gangproof.analysis.verification import Question, Verdict, verify
 from reference.manifests.core.release_table import is_beyond_compared
 from reference.manifests.core.releases import version_of
-from tests.helpers.gangproof.review_objects import obj, written
+from tests.helpers.gangproof.generated_clusters import settings
+from tests.helpers.gangproof.review_objects import VOLCANO, obj, written
 from tests.helpers.gangproof.shortcuts import find_fixes
 
 QUEUE_LABEL = {"kueue.x-k8s.io/queue-name": "q"}
@@ -253,6 +254,52 @@ def test_a_gang_that_every_release_leaves_short_is_a_violation_beside_an_uncerta
     ]
     cluster = gangproof.load(file(*nodes, *racks(), uncertain, *other_pool)).cluster
     assert verify(cluster, questions=[Question.BELOW_MINIMUM]).results[0].verdict is Verdict.VIOLATED
+
+
+def verdicts(path, *questions):
+    return {result.verdict for result in verify(gangproof.load(path).cluster, questions=questions).results}
+
+
+def partly_bound_volcano_group(name, priority, **spec):
+    """Two of its three pods run."""
+    member = {"annotations": {"scheduling.k8s.io/group-name": name}}
+    own = {"schedulerName": "volcano", "priority": priority}
+    group = obj(VOLCANO, "PodGroup", name, spec={"queue": "a", "minMember": 3, **spec}, status={"phase": "Inqueue"})
+    waiting = obj("v1", "Pod", f"{name}-2", member, spec=pod_spec(1, **own))
+    return [group, *(bound(f"{name}-{number}", 1, member, **own) for number in range(2)), waiting]
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("release", "verdict"), [("1.13.5", Verdict.UNKNOWN), ("1.15.1", Verdict.VIOLATED)])
+def test_a_present_deadlock_is_in_doubt_if_the_release_of_volcano_may_preempt(file, release, verdict):
+    """The topology restricts nothing without its plugin, but keeps the job from preempting in newer releases."""
+    urgent = obj("scheduling.k8s.io/v1", "PriorityClass", "urgent", value=9)
+    high = partly_bound_volcano_group("high", 9, priorityClassName="urgent", networkTopology={"mode": "soft"})
+    low = partly_bound_volcano_group("low", 0)
+    path = file(node("n"), settings("volcano"), urgent, high, low, running(f"vc-scheduler:v{release}"))
+    assert verdicts(path, Question.DEADLOCK) == {verdict}
+    assert verdicts(path, Question.BELOW_MINIMUM) == {Verdict.VIOLATED}
+    assert any(problem.fixes for problem in find_fixes(path).problems)
+
+
+def yunikorn_gang(name):
+    groups = json.dumps([{"name": "w", "minMember": 3, "minResource": {"cpu": "2"}}])
+    notes = {"yunikorn.apache.org/task-groups": groups, "yunikorn.apache.org/task-group-name": "w"}
+    metadata = {"labels": {"applicationId": name, "queue": "root.owed"}, "annotations": notes}
+    return [obj("v1", "Pod", f"{name}-{i}", metadata, spec=pod_spec(2, schedulerName="yunikorn")) for i in range(3)]
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("release", "verdict"), [("1.9.0", Verdict.VIOLATED), ("1.10.0", Verdict.UNKNOWN)])
+def test_a_deadlock_and_the_wait_that_it_causes_are_in_doubt_together(file, release, verdict):
+    """The first gang waits only in the deadlock, which the second may avoid by preempting a small pod."""
+    _, configuration, *_ = small_victims()
+    owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "controller": True}
+    metadata = {"labels": {"queue": "root.other", "applicationId": "web"}, "ownerReferences": [owner]}
+    service = bound("web", 1, metadata, schedulerName="yunikorn")
+    gangs = yunikorn_gang("a"), yunikorn_gang("b")
+    path = file(node("n", cpu=9), configuration, service, *gangs, running(f"yunikorn:scheduler-{release}"))
+    assert verdicts(path, Question.DEADLOCK, Question.NEVER_STARTS) == {verdict}
 
 
 def version_label(version):
