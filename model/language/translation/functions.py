@@ -40,7 +40,7 @@ from model.language.translation.containers import (
 )
 from model.language.translation.flow import demand
 from model.language.translation.items import Item
-from model.language.translation.iteration import Generated, assume, each_item, expect_numbers, items_of, unchanged
+from model.language.translation.iteration import Generated, assume, each_item, expect_no_none_among, items_of, unchanged
 from model.language.translation.operators import binary, unpacked
 from model.language.translation.operators import item as item_of
 from model.language.translation.ranges import range_of
@@ -52,6 +52,7 @@ from model.language.translation.values import (
     choice,
     computed_if,
     expect_not_none,
+    infinities_of,
     is_none,
     needed,
     note_encoding,
@@ -120,9 +121,18 @@ def _any_in_halves(cases: list[Condition]) -> Condition:
 def sum_of(values: Any, /, start: Any = 0) -> Any:
     """``sum``."""
     items = items_of(values)
-    expect_numbers(items)
-    total = contents.total(items)
+    expect_no_none_among(items)
+    total = contents.total([replace(item, value=_finite_part(item.value)) for item in items])
+    for infinity in dict.fromkeys(infinity for item in items for infinity in infinities_of(item.value)):
+        total = binary(total, "add", choice(contents.contains(items, infinity), infinity, 0))
     return total if type(start) is int and start == 0 else binary(start, "add", total)
+
+
+def _finite_part(value: Any) -> Any:
+    """Return ``value``, with 0 in place of infinity."""
+    if not infinities_of(value):
+        return value
+    return value.apply(_finite_part) if isinstance(value, Either) else 0
 
 
 def _length(values: Any, /) -> Any:
@@ -305,6 +315,8 @@ def _from_keys(keys: Any, value: Any = None, /) -> Dict:
 
 
 def _absolute(value: Any, /) -> Any:
+    if infinities_of(value):
+        return applied(_absolute, value) if isinstance(value, Either) else math.inf
     number = named("value", as_number(needed(value)))
     return choice(ordered("<", number, 0), -number, number)
 

@@ -17,17 +17,7 @@ from model.language.translation.conditions import Condition, both, named_in_loop
 from model.language.translation.demands import supposing
 from model.language.translation.items import Item, Rank, concatenated, length, numbered, one_by_one
 from model.language.translation.reading import Form, Plan, Repetition, Replan, current, refuse
-from model.language.translation.values import (
-    Compound,
-    Either,
-    expect_finite,
-    expect_not_none,
-    has_object,
-    is_infinite,
-    is_none,
-    is_tuple,
-    needed,
-)
+from model.language.translation.values import Compound, Either, expect_not_none, has_object, is_none, is_tuple, needed
 
 MAX_VALUES = 1_000
 
@@ -151,13 +141,12 @@ def items_of(source: Any, name: str | None = None) -> list[Item]:
     return list(each_item(source, name))
 
 
-def expect_numbers(items: Iterable[Item]) -> None:
-    """Call this for the items of a sum, which must be neither None nor infinite."""
+def expect_no_none_among(items: Iterable[Item]) -> None:
+    """Call this for the items of a sum or the like, which Python refuses for None."""
     for item in items:
-        if isinstance(item.value, Either) or is_infinite(item.value):
+        if isinstance(item.value, Either):
             with for_item(item):
                 expect_not_none(item.value)
-                expect_finite(item.value)
 
 
 def expect_comparable(items: Sequence[Item], item: Item, key: Any) -> None:

@@ -3,6 +3,7 @@
 import collections
 import enum
 import functools
+import math
 import operator
 from collections.abc import Callable, Mapping
 from types import FunctionType, MethodType, SimpleNamespace
@@ -16,7 +17,7 @@ from model.language.data.sets import SetValue
 from model.language.python.origins import STAGE, reading_in
 from model.language.terms.expressions import Expr, Op, Symbol, lift, read_here
 from model.language.terms.sorts import is_sort
-from model.language.terms.types import BOOL, EnumType
+from model.language.terms.types import BOOL, INT, EnumType
 from model.language.terms.variables import Scalar, Table, VariableBase
 from model.language.translation import items
 from model.language.translation.checks import mark, needs_since, stop_at_first
@@ -38,6 +39,7 @@ from model.language.translation.values import (
     computed_if,
     expect_not_none,
     has_object,
+    infinities_of,
     is_none,
     is_tuple,
     needed,
@@ -189,6 +191,8 @@ def _search(values: Any, wanted: Any) -> Condition:
 
 def unary(name: str, operand: Any) -> Any:
     """Return ``-operand``, or the like for another function of `operator`."""
+    if name in ("neg", "pos") and infinities_of(operand):
+        return binary(0, "sub" if name == "neg" else "add", operand)
     operand = needed(operand)
     if type(operand) is bool and name == "invert":  # a condition that has turned out not to depend on the state
         return not operand
@@ -199,6 +203,8 @@ def unary(name: str, operand: Any) -> Any:
 
 def binary(left: Any, name: str, right: Any) -> Any:
     """Return ``left + right``, or the like for another function of `operator`."""
+    if name in ("add", "sub") and (infinities_of(left) or infinities_of(right)):
+        return _with_infinity(left, name, right)
     left, right = needed(left), needed(right)
     if isinstance(left, Container) or isinstance(right, Container):
         return _of_containers(left, name, right)
@@ -214,6 +220,17 @@ def binary(left: Any, name: str, right: Any) -> Any:
     if name in _ARITHMETIC and (isinstance(left, Expr) or isinstance(right, Expr)):
         left, right = as_number(left), as_number(right)
     return getattr(operator, f"__{name}__")(left, right)
+
+
+def _with_infinity(left: Any, name: str, right: Any) -> Any:
+    """Return a sum or a difference, case by case. Beside infinity, every number acts as 0 does."""
+    if isinstance(left, Either):
+        return applied(lambda one: binary(one, name, right), left)
+    if isinstance(right, Either):
+        return applied(lambda one: binary(left, name, one), right)
+    left, right = (0 if type_of(part) in (INT, BOOL) else part for part in (left, right))
+    result = getattr(operator, name)(left, right)
+    return computed_if(False, 0) if math.isnan(result) else result
 
 
 def _of_containers(left: Any, name: str, right: Any) -> Any:

@@ -127,6 +127,13 @@ def is_infinite(value: object) -> bool:
     return type(last) is float and math.isinf(last)
 
 
+def infinities_of(value: object) -> list[float]:
+    """Return the infinite values that ``value`` may have, also if it may be None."""
+    if isinstance(value, Either):
+        return infinities_of(value.first) + infinities_of(value.second)
+    return [value] if type(value) is float and math.isinf(value) else []
+
+
 def note_encoding(*operands: Any) -> None:
     """If what is built from ``operands`` would tell a reader nothing, let listings show the running source instead."""
     for operand in operands:
@@ -299,7 +306,7 @@ def expect_not_none(*operands: Any) -> None:
 
 
 def expect_finite(value: Any) -> None:
-    """Call this for an operand of arithmetic, which the engines have only for integers.
+    """Call this for an operand of an operation, such as a division, that the engines have only for integers.
 
     That must be an error at once, since nothing may use the result: ``cost < math.inf`` does not even read ``cost``.
     """

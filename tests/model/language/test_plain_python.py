@@ -401,9 +401,32 @@ _COST = "never = float('inf')\ncost = need[a] if free < 3 else never\n"
 
 @pytest.mark.parametrize(
     "result",
-    ["cost + 1", "2 * cost", "-cost", "abs(cost)", "sum([cost, 1])", "sum(never for j in Job if free == 3)"],
+    [
+        "cost + 1",
+        "free - cost",
+        "cost + cost",
+        "never - free",
+        "-cost",
+        "abs(-cost)",
+        "sum([cost, 1])",
+        "sum(never for j in Job if free == 3)",
+        "sum((held[j] if held[j] < 2 else never for j in Job), free)",
+        "min((held[j] for j in Job if held[j] > 0), default=never) + 1",
+    ],
 )
-def test_arithmetic_on_infinity_does_not_pass_for_a_finite_number(result):
+@pytest.mark.parametrize("bound", ["never", "3"])
+def test_a_sum_with_infinity_means_what_it_does_in_python(result, bound):
+    assert disagreement(Program(f"{_COST}held[a] = 1 if {result} < {bound} else 2"), states=30) is None
+
+
+@pytest.mark.parametrize("start", ["0", "cost"])
+def test_a_loop_may_add_up_infinite_costs(start):
+    loop = f"total = {start}\nfor j in Job:\n    total += held[j] if held[j] < 2 else never\n"
+    assert disagreement(Program(f"{_COST}{loop}held[a] = 1 if total < 3 else 2"), states=30) is None
+
+
+@pytest.mark.parametrize("result", ["2 * cost", "cost // 2", "cost - cost"])
+def test_other_arithmetic_on_infinity_does_not_pass_for_a_finite_number(result):
     assert_fails_only_if_three_are_free(f"{_COST}held[a] = 1 if {result} < never else 2")
 
 
