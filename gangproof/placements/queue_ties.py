@@ -3,32 +3,30 @@
 YuniKorn leaves queues with equal shares, and such gangs of a fair queue, in the order of a Go map. Say that two queues
 each have one waiting gang, and the nodes have room for only one gang. One run of the policy starts the first gang, but
 the real scheduler may start the second. So the policy runs again in the other orders, and a gang that starts in only
-some of them is uncertain.
+some of them is uncertain. If there are too many orders, each gang is uncertain unless counting shows that the order
+cannot affect it.
 """
 
-import itertools
-from collections.abc import Hashable, Sequence
-from typing import Final, NamedTuple
+from collections.abc import Hashable, Mapping, Sequence
+from typing import Final
 
-from reference.cluster import Caveat, Cluster, Effect
+from gangproof.placements.contested_gangs import contested_gangs
+from reference.cluster import Cluster, Reason, ReasonCode, SortPolicy
 from reference.dynamics import Scheduler
 from reference.dynamics.cycle_cache import with_choices
 from reference.framework import PolicyRun
-from reference.framework.choices import Choices, every_outcome
+from reference.framework.choices import Choices, TooManyOutcomes, every_outcome
 from reference.schedulers.yunikorn.current.queue_order import WHO_GOES_FIRST
 
-_MAX_ORDERS: Final = 24
-"""All orders of four queues."""
+_MAX_ORDERS: Final = 120
+"""All orders of five queues."""
+_MIN_ORDERS: Final = 6
+"""All orders of three queues. Even a large cluster gets these, because a few idle queues often tie."""
 _MAX_PODS: Final = 5_000
-"""All runs together handle at most about this many pods and nodes, which takes a second or two."""
-_REASON: Final = "YuniKorn serves queues and gangs with equal shares in random order, and only some orders start it"
-
-
-class QueueTies(NamedTuple):
-    """``doubts`` has the reason for each uncertain gang. ``caveats`` says if some orders were not tried."""
-
-    doubts: dict[str, str]
-    caveats: tuple[Caveat, ...] = ()
+"""Beyond those, all runs together handle at most about this many pods and nodes, which takes a second or two."""
+_RANDOM: Final = "YuniKorn serves queues and gangs with equal shares in random order"
+_SOME_ORDERS: Final = Reason(f"{_RANDOM}, and only some orders start it", ReasonCode.QUEUE_ORDER)
+_TOO_MANY_ORDERS: Final = Reason(f"{_RANDOM}, and there are too many orders to try", ReasonCode.QUEUE_ORDER)
 
 
 class _OnlyTies(Choices):
@@ -42,25 +40,35 @@ class _OnlyTies(Choices):
         return super().choose(options, question) if is_about_order else options[0]
 
 
-def queue_ties(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> QueueTies:
-    """Try the other orders if ``run`` has given room to one gang, and has left another pending."""
-    placement = run.placement
-    has_rivals = len(cluster.applications) > 1 and placement.pending and (placement.assignments or placement.partial)
-    if "tied queues" not in scheduler.races or not has_rivals:
-        return QueueTies({})
+def doubts_from_ties(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> dict[str, str]:
+    """Return the reason for each gang that another order may start although ``run`` does not, or the reverse."""
+    has_placed = run.placement.assignments or run.placement.partial
+    if "tied queues" not in scheduler.races or not (has_placed and _may_tie(run.cluster)):
+        return {}
+    contested = contested_gangs(run)
+    if not contested:
+        return {}
     size = len(cluster.nodes) + len(cluster.running) + sum(gang.members for gang in cluster.applications)
-    orders = min(_MAX_ORDERS, _MAX_PODS // size)
-    untried = Caveat(
-        "tied queues",
-        "YuniKorn serves queues with equal shares in random order, and gangproof has not tried every order",
-        effects=Effect.NONE,
-    )
-    if orders < 2:
-        return QueueTies({}, (untried,) if len({gang.queue for gang in cluster.applications}) > 1 else ())
+    orders = max(_MIN_ORDERS, min(_MAX_ORDERS, _MAX_PODS // size))
 
     def started(choices: Choices) -> set[str]:
         return set(with_choices(scheduler, choices, lambda: scheduler.cycle(run.cluster)).placement.admitted)
 
-    outcomes = list(itertools.islice(every_outcome(started, _OnlyTies), orders + 1))
+    try:
+        outcomes = list(every_outcome(started, _OnlyTies, limit=orders))
+    except TooManyOutcomes:
+        return dict.fromkeys(sorted(contested), _TOO_MANY_ORDERS)
     uncertain = set.union(*outcomes) - set.intersection(*outcomes)
-    return QueueTies(dict.fromkeys(sorted(uncertain), _REASON), (untried,) if len(outcomes) > orders else ())
+    return dict.fromkeys(sorted(uncertain), _SOME_ORDERS)
+
+
+def depends_on_ties(doubts: Mapping[str, str]) -> bool:
+    """Return whether any of the ``doubts`` comes from `doubts_from_ties`."""
+    return any(Reason.of(doubt).code is ReasonCode.QUEUE_ORDER for doubt in doubts.values())
+
+
+def _may_tie(cluster: Cluster) -> bool:
+    """Return whether gangs wait in several queues, or several gangs in a fair one."""
+    names = {gang.queue for gang in cluster.applications}
+    is_fair = any(queue.sort_policy is SortPolicy.FAIR for queue in cluster.queues if queue.name in names)
+    return len(names) > 1 or (is_fair and len(cluster.applications) > 1)

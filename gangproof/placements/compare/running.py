@@ -15,7 +15,7 @@ from gangproof.placements.compare.helpful_setting import SettingTrials, try_sett
 from gangproof.placements.compare.pod_replay import PodReplay, replay_running_pods
 from gangproof.placements.compare.record import Compared
 from gangproof.placements.compare.tie_outcomes import TieBudget, TieSearch
-from gangproof.placements.queue_ties import QueueTies, queue_ties
+from gangproof.placements.queue_ties import doubts_from_ties
 from gangproof.systems.moves.results import AdvisedPlan
 from gangproof.systems.one_run import run_scheduler
 from reference.cluster import Caveat, Cluster, Effect, Placement
@@ -113,7 +113,6 @@ def compare_rows(
         )
     best = replace(found.solution, placement=with_gangs_on_hold(cluster, found.solution.placement))
     caveats += _caveats_of_runs(cluster, runs.values(), results)
-    caveats += [caveat for runner in runners.values() for caveat in runner.ties.caveats]
     return Compared(
         cluster,
         replace_lazily(found, policies=results, solution=best),
@@ -163,8 +162,6 @@ class _Runner:
         self.whole: PolicyRun | None = None
         self.seconds = 0.0
         """How long the run on the whole input took."""
-        self.ties = QueueTies({})
-        """Set by `with_statuses`."""
         self._last: tuple[Cluster, PolicyRun] | None = None
 
     def __call__(self, cluster: Cluster) -> Placement:
@@ -195,9 +192,9 @@ class _Runner:
         if not row.cluster.system or row.policy != default_policy(row.cluster):
             return replace_lazily(result, after_timeouts=scheduler.timeouts_before(row.cluster, self.whole))
         statuses = statuses_in_run(row.cluster, self.whole, scheduler)
-        self.ties = queue_ties(row.cluster, self.whole, scheduler)
+        of_ties = doubts_from_ties(row.cluster, self.whole, scheduler)
         doubts = {**result.doubts, **doubts_of(statuses)}
-        doubts |= {gang: reason for gang, reason in self.ties.doubts.items() if gang not in doubts}
+        doubts |= {gang: reason for gang, reason in of_ties.items() if gang not in doubts}
         return replace_lazily(result, doubts=doubts, after_timeouts=timeouts_of(statuses))
 
 

@@ -17,7 +17,7 @@ from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, policy_name
 from gangproof.inputs.setups import CONFIG, Setups, without_config
 from gangproof.output.answer import Json
 from gangproof.placements.policy_grid import one_setting
-from gangproof.placements.queue_ties import QueueTies, queue_ties
+from gangproof.placements.queue_ties import doubts_from_ties
 from gangproof.placements.schedule.answer import SCHEDULE, schedule_document
 from gangproof.placements.schedule.ray_answer import Autoscaled
 from gangproof.placements.schedule.record import ScheduleRecord
@@ -105,19 +105,19 @@ def schedule(
         notes += (*quota_races(snapshot, run), *partial_starts(snapshot, run, scheduler))
         notes += (*pending_timeouts(snapshot, run, scheduler), *early_deadlines(snapshot, run, scheduler, later))
         notes += lost_victims(snapshot, run, scheduler)
-    ties = QueueTies({}) if refusals else queue_ties(snapshot, run, scheduler)
+    of_ties = {} if refusals else doubts_from_ties(snapshot, run, scheduler)
     return Scheduled(
         run.policy,
         run.placement,
         run.log,
-        (*run.caveats, *notes, *ties.caveats),
+        (*run.caveats, *notes),
         cluster=run.cluster,
         snapshot=snapshot,
         refusals=refusals,
         findings=run.findings,
         seconds=seconds,
         after_timeouts=later,
-        doubts=ties.doubts | input_doubts(snapshot, run.placement) | doubts_of(statuses),
+        doubts=of_ties | input_doubts(snapshot, run.placement) | doubts_of(statuses),
         warnings=loaded.warnings_with(run.caveats),
     )
 

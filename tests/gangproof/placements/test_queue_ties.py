@@ -1,9 +1,20 @@
 """A gang that starts in only some orders of YuniKorn's tied queues is uncertain, as it is in a review."""
 
+import itertools
+from dataclasses import replace
+
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
 import gangproof as gp
+from gangproof.analysis.profiles.registry import scheduler_of
 from gangproof.placements import queue_ties
+from gangproof.placements.contested_gangs import contested_gangs
+from gangproof.systems.one_run import run_scheduler
+from reference.cluster import QueueTree
+from reference.dynamics.cycle_cache import with_choices
+from reference.framework.choices import every_outcome
 
 
 def cluster_of(cpus, *sizes, system="yunikorn"):
@@ -37,6 +48,81 @@ def test_compare_names_the_same_gangs():
     assert set(result.doubts) == {"a", "b"}
 
 
-def test_a_note_says_that_orders_were_left_out(monkeypatch):
+def gang(name, queue, cpus, pods=1, memory=1):
+    group = gp.TaskGroup("w", pods, gp.Resources(vcore=1000 * cpus, memory=memory))
+    return gp.Application(name, f"root.{queue}", (group,))
+
+
+def with_queues(cpus, gangs, **limits):
+    """Return nodes with these ``cpus``, and the queues of the gangs, each with the same ``limits``."""
+    nodes = [gp.Node(f"n{number}", gp.Resources(vcore=1000 * size, memory=100)) for number, size in enumerate(cpus)]
+    queues = [gp.Queue(name, **limits) for name in sorted({each.queue for each in gangs})]
+    gangs = [replace(each, submitted=number) for number, each in enumerate(gangs)]
+    return gp.Cluster(tuple(nodes), QueueTree(gp.Queue("root", children=tuple(queues))), tuple(gangs), system="yunikorn")
+
+
+TEN = [gang(f"g{number}", f"q{number}", 1) for number in range(10)]
+NAMES = {each.name for each in TEN}
+BACKLOG = [gang(f"later{number}", f"q{number}", 1) for number in range(10)]
+ONE_CPU = gp.Resources(vcore=1000)
+
+
+@pytest.mark.parametrize(
+    ("cluster", "uncertain"),
+    [
+        (with_queues([9], TEN), NAMES),
+        (with_queues([10], TEN), set()),
+        (with_queues([9], [*TEN, gang("huge", "q0", 64)]), NAMES),
+        (with_queues([10], [*TEN, gang("huge", "q0", 64)], guaranteed=ONE_CPU), set()),
+        (with_queues([10], TEN + BACKLOG, maximum=ONE_CPU), set()),
+        (with_queues([9], TEN + BACKLOG, maximum=ONE_CPU), {each.name for each in TEN + BACKLOG}),
+    ],
+    ids=["too few", "enough", "hopeless gang", "hopeless preemptor", "own maxima", "maxima above the nodes"],
+)
+def test_with_too_many_orders_only_the_gangs_that_compete_are_unknown(cluster, uncertain):
+    result = gp.schedule(cluster)
+    assert (set(result.doubts), result.exit_status) == (uncertain, 3 if uncertain else 0)
+
+
+@pytest.mark.parametrize(("sizes", "uncertain"), [((4, 4), {"a", "b"}), ((4, 3), set())])
+def test_a_large_cluster_is_unknown_only_if_its_queues_tie(monkeypatch, sizes, uncertain):
     monkeypatch.setattr(queue_ties, "_MAX_PODS", 1)
-    assert "tied queues" in {caveat.subject for caveat in gp.schedule(cluster_of(4, 4, 4)).caveats}
+    assert set(gp.schedule(cluster_of(4, *sizes)).doubts) == uncertain
+
+
+def test_another_order_may_leave_a_gang_pending_although_the_first_starts_all():
+    result = gp.schedule(with_queues([4, 3], [gang("a", "a", 4), gang("b", "b", 1, memory=2)]))
+    assert (set(result.placement.admitted), set(result.doubts)) == ({"a", "b"}, {"a"})
+
+
+@pytest.mark.extended
+def test_a_loss_in_one_order_is_not_stated_as_certain():
+    cluster = with_queues([4, 3], [gang("a", "b", 4), gang("b", "a", 1, memory=2)])
+    report = gp.compare(cluster, witness=False)
+    assert report.comparison.policies[0].losses.has_loss
+    assert "uncertain" in str(report).splitlines()[0]
+
+
+GANGS = st.tuples(st.sampled_from("abc"), st.sampled_from((1, 2, 3, 9)), st.integers(1, 3), st.integers(1, 3))
+LIMITS = st.fixed_dictionaries(
+    {},
+    optional={
+        "maximum": st.sampled_from((ONE_CPU * 2, ONE_CPU * 4)),
+        "guaranteed": st.just(ONE_CPU),
+        "max_applications": st.just(1),
+    },
+)
+
+
+@pytest.mark.extended
+@given(st.lists(st.sampled_from((3, 4, 8)), min_size=1, max_size=4), st.lists(GANGS, min_size=2, max_size=5), LIMITS)
+def test_counting_clears_no_gang_that_some_order_changes(cpus, sizes, limits):
+    cluster = with_queues(cpus, [gang(f"g{number}", *size) for number, size in enumerate(sizes)], **limits)
+    run = run_scheduler(cluster, None, None)
+    scheduler = scheduler_of(run.policy, None)
+
+    def started(choices):
+        return set(with_choices(scheduler, choices, lambda: scheduler.cycle(run.cluster)).placement.admitted)
+
+    outcomes = list(itertools.islice(every_outcome(started), 50))
+    assert set.union(*outcomes) - set.intersection(*outcomes) <= contested_gangs(run)

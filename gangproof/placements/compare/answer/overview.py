@@ -11,6 +11,7 @@ from gangproof.placements.compare.answer.questions import (
     worth_an_answer,
 )
 from gangproof.placements.compare.record import Compared
+from gangproof.placements.queue_ties import depends_on_ties
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.runtime.english import counted
 from reference.errors import series
@@ -29,7 +30,7 @@ def headline(compared: Compared) -> str:
     is_varied = len(amounts) > _MAX_NAMES
     names: dict[tuple[int, str, str], list[str]] = {}
     for result in results:
-        is_in_doubt = is_loss_in_doubt(compared, result) and not result.refusals
+        is_in_doubt = not result.refusals and (is_loss_in_doubt(compared, result) or depends_on_ties(result.doubts))
         names.setdefault(_UNCERTAIN if is_in_doubt else _outcome(result, is_varied=is_varied), []).append(result.name)
     sentences: list[str] = []
     for (_, plural, rest), alike in sorted(names.items(), key=lambda item: item[0][0]):

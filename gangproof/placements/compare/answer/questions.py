@@ -5,6 +5,7 @@ the waiting ones. Only if there is no such loss does it turn to the next measure
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final
 
 from gangproof.inputs.about import policy_title
@@ -29,6 +30,7 @@ from gangproof.placements.compare.answer.regrets import (
 from gangproof.placements.compare.answer.settings import policy_option, setting_change
 from gangproof.placements.compare.answer.stranded import deficit_text, requeue_text, stranded_finding
 from gangproof.placements.compare.record import Compared
+from gangproof.placements.queue_ties import depends_on_ties
 from gangproof.placements.wording.amounts import amount_text
 from gangproof.placements.wording.reasons import stays_pending
 from gangproof.runtime.english import counted
@@ -86,14 +88,14 @@ def _of_placement(subject: Subject) -> Finding:
     if losses.has_loss:
         found += _by_own_fault(subject, losses) or _by_packing(subject, losses)
     if found.lost and not is_loss_in_doubt(subject.compared, result):
-        return found
+        return _in_this_order(result, found)
     if result.doubts.keys() & subject.compared.doubts.keys():
         lost = "That is unknown, because gangproof could not use all of the input."
         return Finding([lost], [doubt_text(result)], states_doubts=True)
     if losses.held_back_loss and losses.held_back_loss.value:
-        return _by_rules(subject, losses)
+        return _in_this_order(result, _by_rules(subject, losses))
     if result.standing.falls_short:
-        return _against_optimum(subject, losses)
+        return _in_this_order(result, _against_optimum(subject, losses))
     if worst := worst_tie_text(result):
         why = f"{policy_title(result.name)} chooses at random among nodes that it rates equally."
         shown = "With luck nothing is lost, as in the run that the table shows."
@@ -106,6 +108,14 @@ def _of_placement(subject: Subject) -> Finding:
             ]
         )
     return _without_lost_gangs(subject, losses)
+
+
+def _in_this_order(result: PolicyResult, loss: Finding) -> Finding:
+    """If another order of tied queues may start other gangs, it may also lose more or less."""
+    if not depends_on_ties(result.doubts):
+        return loss
+    opening = "That is uncertain, because YuniKorn serves tied queues in random order. In one order:"
+    return replace(loss, lost=[opening, *loss.lost])
 
 
 def _by_own_fault(subject: Subject, losses: Losses) -> Finding | None:
