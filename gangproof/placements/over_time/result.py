@@ -1,7 +1,7 @@
 """The result of `compare_over_time`: the means of each policy, and its excess over the optimum."""
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from fractions import Fraction
 
@@ -18,7 +18,7 @@ from gangproof.placements.over_time.record import (
 from gangproof.placements.simulate.json import OVER_TIME
 from gangproof.placements.simulate.result import Simulated
 from gangproof.runtime.diagnostic import Diagnostic
-from reference.cluster import Cluster
+from reference.cluster import Caveat, Cluster
 from reference.cluster.features import LIMITING, RULES, Feature, features
 from reference.simulation.estimates import Estimate
 from solver_placement.comparison.same_question import is_same_question
@@ -74,10 +74,19 @@ def compared(
         bound.mean if bound else None,
         None if best is None else "feasible" if is_unproved else "optimal",
         read.cluster,
-        tuple(dict.fromkeys(each for first, _ in runs for each in first.caveats)),
+        _each_once(caveat for first, _ in runs for caveat in first.caveats),
         tuple(dict.fromkeys((*warnings, *(each for first, _ in runs for each in first.warnings)))),
         read.skipped_rows,
     )
+
+
+def _each_once(caveats: Iterable[Caveat]) -> tuple[Caveat, ...]:
+    """Equal caveats may be a doubt under one policy and a note under another. The doubt is kept."""
+    kept: dict[Caveat, Caveat] = {}
+    for caveat in caveats:
+        if caveat not in kept or not kept[caveat].effects:
+            kept[caveat] = caveat
+    return tuple(kept.values())
 
 
 def _moved_queues(cluster: Cluster, first: Cluster) -> dict[str, str]:

@@ -12,6 +12,7 @@ from gangproof.placements.simulate.choice import Choice, knows_durations
 from gangproof.placements.simulate.needs_model import starts_from_snapshot
 from gangproof.placements.simulate.result import Simulated
 from gangproof.placements.simulate.start import Start, start_of
+from reference.cluster.features import Feature
 from reference.errors import InputCode, input_warning, sample
 from reference.external.runs import monitored
 from reference.framework import Policy, get_policy
@@ -20,7 +21,7 @@ from reference.framework.registry import is_external
 from reference.framework.seeded_ties import SeededTies
 from reference.schedulers.packing.heuristic import HeuristicScheduler
 from reference.simulation import simulate
-from reference.simulation.caveats import run_caveats
+from reference.simulation.caveats import in_replay, run_caveats
 from reference.simulation.impossible import impossible_jobs
 from reference.simulation.ray_autoscaler import RayAutoscaler
 from reference.simulation.templates import split_kind
@@ -72,8 +73,9 @@ def run_policy(
     seconds = time.monotonic() - began
     explain_waits(run, start.cluster, start.scheduler, *_snapshot_policy(policy, choice.options))
 
+    follows_priorities = _follows_priorities(policy, choice.options)
     caveats = (
-        *start.caveats,
+        *(in_replay(caveat, follows_priorities=follows_priorities) for caveat in start.caveats),
         *run_caveats(start.cluster, start.workload, start.scheduler),
         *unread_settings(read.cluster, read.other_systems, policy),
         *as_caveats([finding for finding in checked.findings if not finding.is_violation]),
@@ -94,6 +96,16 @@ def run_policy(
         options=given_options,
         has_drawn_ties=ties.has_drawn,
     )
+
+
+def _follows_priorities(policy: str, options: Mapping[str, object] | None) -> bool:
+    """Return whether the priorities of jobs can change a run. A user's policy gets them, whatever it declares."""
+    if is_external(policy):
+        return True
+    if knows_durations(policy):
+        return False
+    _, own_options = split_kind(policy, options)
+    return Feature.PRIORITY in get_policy(policy).supported(own_options)
 
 
 def _snapshot_policy(policy: str, options: Mapping[str, object] | None) -> tuple[Policy, Mapping[str, object]]:

@@ -69,9 +69,9 @@ class Trace:
         doubts = (Diagnostic(InputCode.CAVEAT, warning.message, place=warning.place) for warning in warnings)
         return replace(self, warnings=(*self.warnings, *doubts), caveats=caveats)
 
-    def with_assumption(self, text: str, file: str) -> Trace:
+    def with_assumption(self, text: str, file: str, subject: str = "trace") -> Trace:
         """Return the same with a way in which the jobs differ from those of the log. The answer lists it."""
-        caveat = Caveat("trace", text, effects=Effect.NONE)
+        caveat = Caveat(subject, text, effects=Effect.NONE)
         return replace(self, warnings=(*self.warnings, caveat.as_warning(file)), caveats=(*self.caveats, caveat))
 
 

@@ -14,6 +14,7 @@ from reference.errors import InputError, input_warning, sample
 from reference.parsing import tables
 from reference.parsing.harmless_columns import OF_SACCT
 from reference.parsing.unread_columns import column_key, foreign_columns
+from reference.simulation.caveats import PRIORITIES, SUSPENSIONS
 from reference.simulation.traces.columns import Column, Layout, find_header, read_layout
 from reference.simulation.traces.queues import leaves_by_name
 from reference.simulation.traces.rows import Row, Trace
@@ -49,9 +50,10 @@ _TRES: Final = ("AllocTRES", "ReqTRES")
 _CONSTRAINTS: Final = "Constraints"
 _PARTITION: Final = "Partition"
 _ELIGIBLE: Final = "Eligible"
+_SUSPENDED: Final = "Suspended"
 _IGNORED: Final = {
     "Reservation": "ran in a reservation, but wait like all others",
-    "Suspended": "were suspended, but keep their nodes",
+    _SUSPENDED: "were suspended, but run without a break",
     "ReqMem": "ask for no memory without AllocTRES",
     "ReqGRES": "ask for no GPUs without AllocTRES or AllocGRES",
 }
@@ -146,8 +148,11 @@ def read_sacct(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Tr
         found = found.with_assumption(
             f"{rows.without_tres:,} jobs have an empty AllocTRES, and ask for no {lacking}", file
         )
-    for note in rows.notes():
+    if rows.held:
+        note = f"{rows.held:,} jobs were held or had a dependency, so they arrive at the time in {_ELIGIBLE}"
         found = found.with_assumption(note, file)
+    for subject, note in rows.lost_decisions(harmless):
+        found = found.with_assumption(note, file, subject)
     found = found.with_doubts([input_warning(text, file) for text in rows.lost_requests(harmless)])
     found = found.with_doubts(columns_beyond_sacct(file, text, harmless))
     return replace(found, workload=Workload(_with_whole_jobs(found.workload.jobs)))
@@ -175,7 +180,7 @@ class _Rows:
     def __init__(self, columns: Mapping[str, Column], *, keeps_holds: bool) -> None:
         self.columns = columns
         self._keeps_holds = keeps_holds
-        self._held = 0
+        self.held = 0
         self.without_tres = 0
         self._seen: set[object] = set()
         self._ignored: Counter[str] = Counter()
@@ -197,7 +202,7 @@ class _Rows:
         eligible = row.get(_ELIGIBLE, "")
         if self._keeps_holds and eligible[:1].isdigit() and eligible > row["Submit"]:
             row["Submit"] = eligible  # no scheduler may start the job before that
-            self._held += 1
+            self.held += 1
         self.without_tres += not any(map(row.get, _TRES))
         self._ignored.update(column for column in _IGNORED if column in row and _matters(column, row, request))
         for column in self._ranks.keys() & row.keys():
@@ -229,16 +234,16 @@ class _Rows:
                 advice = f"{_REQUESTS[column]}, or pass --column ignore={column}"
                 yield f"the column {column} is not read, so {jobs:,} jobs {_IGNORED[column]}; {advice}"
 
-    def notes(self) -> Iterator[str]:
-        """Yield a note on the held jobs, and on each ignored column that would change the result."""
-        if self._held:
-            yield f"{self._held:,} jobs were held or had a dependency, so they arrive at the time in {_ELIGIBLE}"
-        for column, jobs in self._ignored.items():
-            if column not in _REQUESTS:
-                yield f"ignoring the column {column}: {jobs:,} jobs {_IGNORED[column]}"
-        for column, ranks in self._ranks.items():
-            if len(ranks) > 1:
-                yield f"ignoring the column {column}: all jobs have the same priority"
+    def lost_decisions(self, harmless: Set[str]) -> Iterator[tuple[str, str]]:
+        """Yield the subject and the text of a caveat on suspensions and priorities, unless they are ``harmless``."""
+        differing = (column for column, ranks in self._ranks.items() if len(ranks) > 1)
+        lost = [(PRIORITIES, column, "all jobs have the same priority") for column in differing]
+        if jobs := self._ignored[_SUSPENDED]:
+            lost.append((SUSPENSIONS, _SUSPENDED, f"{jobs:,} jobs {_IGNORED[_SUSPENDED]}"))
+        for subject, column, effect in lost:
+            if column_key(column) not in harmless:
+                advice = f"to accept that, pass --column ignore={column}"
+                yield subject, f"the column {column} is not read, so {effect}; {advice}"
 
 
 def _normalise_times(row: Row) -> None:

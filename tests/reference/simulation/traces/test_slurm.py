@@ -154,6 +154,33 @@ def test_a_request_that_is_not_read_makes_a_replay_unknown(tmp_path, column, cel
     assert gp.simulate_cluster(file, nodes=NODES, columns={"ignore": column}).exit_status == 0
 
 
+@pytest.mark.parametrize(
+    ("column", "cells", "policy", "status"),
+    [
+        ("Suspended", ("00:00:00", "00:10:00"), None, 3),
+        ("Suspended", ("00:00:00", "00:00:00"), None, 0),
+        ("Priority", (1, 900), "volcano", 3),
+        ("QOS", ("low", "high"), "kueue", 3),
+        ("QOS", ("low", "low"), "volcano", 0),
+        ("Priority", (1, 900), "easy", 0),
+        ("Priority", (1, 900), None, 0),
+    ],
+)
+def test_suspensions_and_priorities_are_doubts_where_they_can_change_a_replay(tmp_path, column, cells, policy, status):
+    rows = "".join(f"{job}|{NINE}|{NINE}|{TEN}|{cell}|cpu=16,node=1\n" for job, cell in enumerate(cells, 1))
+    (file := tmp_path / "sacct.txt").write_text(f"JobID|Submit|Start|End|{column}|AllocTRES\n{rows}")
+    assert gp.simulate_cluster(file, policy, nodes="1:cpu=16").exit_status == status
+    assert gp.simulate_cluster(file, policy, nodes="1:cpu=16", columns={"ignore": column}).exit_status == 0
+    assert gp.schedule(file, nodes="1:cpu=16").exit_status == 0
+
+
+def test_a_comparison_over_time_is_unknown_if_any_policy_follows_priorities(tmp_path):
+    rows = "".join(f"{job}|{NINE}|{NINE}|{TEN}|{job}|cpu=16,node=1\n" for job in (1, 2))
+    (file := tmp_path / "sacct.txt").write_text(f"JobID|Submit|Start|End|Priority|AllocTRES\n{rows}")
+    assert gp.compare_over_time(file, ["easy", "first-fit"], nodes="1:cpu=16").exit_status == 0
+    assert gp.compare_over_time(file, ["easy", "volcano"], nodes="1:cpu=16").exit_status == 3
+
+
 def swf(job, submit, run, status, more=""):
     return f"{job} {submit} 0 {run} 4 -1 -1 4 -1 -1 {status} 1 1 -1 1 -1 -1 -1{more}\n"
 
