@@ -19,6 +19,7 @@ from gangproof.placements.wording.placement import (
     started_text,
     validation_line,
 )
+from gangproof.placements.wording.reasons import with_period
 from gangproof.runtime.english import counted
 from reference.errors import one_line, series
 from solver_placement.answer import Phase, Status
@@ -64,7 +65,7 @@ def _headline(result: PlaceRecord) -> str:
         return f"INVALID: the solver's placement starts {started}, but it breaks a rule."
     if cause := _first_doubt(result):
         gangs = series(result.doubts, 3)
-        return one_line(f"UNKNOWN: gangproof cannot tell whether {gangs} can start. Cause: {cause.removesuffix('.')}.")
+        return one_line(f"UNKNOWN: gangproof cannot tell whether {gangs} can start. Cause: {with_period(cause)}")
     if not (result.placement.admitted or result.placement.pending or result.placement.moves):
         return f"{result.status.value}: there is nothing to place, because no gang is waiting."
     found = "" if result.status is Status.OPTIMAL else " found"

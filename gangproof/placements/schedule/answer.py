@@ -20,6 +20,7 @@ from gangproof.placements.wording.placement import (
     started_text,
     validation_line,
 )
+from gangproof.placements.wording.reasons import with_period
 from gangproof.runtime.english import counted
 from reference.cluster import Reason, ReasonCode, total
 from reference.cluster.reasons import CaveatCode
@@ -71,11 +72,11 @@ def _headline(result: ScheduleRecord, edition: object) -> Iterator[Block]:
         gangs = list(result.doubts)
         cause = result.doubts[gangs[0]]
         ending = (
-            ". The notes at the end say why"
+            "The notes at the end say why."
             if any(caveat.text == cause for caveat in result.caveats)
-            else f". Cause: {cause.removesuffix('.')}"
+            else f"Cause: {with_period(cause)}"
         )
-        yield f"It is unknown whether {series(gangs, 3)} can start now{ending}."
+        yield f"It is unknown whether {series(gangs, 3)} can start now. {ending}"
     failing = {each.gang for each in result.caveats if each.code is CaveatCode.DEADLINE}
     for gang, earlier in result.after_timeouts.items():
         kinds = " or ".join(

@@ -40,6 +40,11 @@ def in_cell(reason: str) -> str:
     return _sentences("It " if typed.has_gang_subject else "", typed)
 
 
+def with_period(text: str) -> str:
+    """End a sentence. One that quotes a cluster's message or a user's policy may have its period already."""
+    return text if text.endswith(".") else f"{text}."
+
+
 def _sentences(opening: str, reason: Reason) -> str:
     """Make a sentence of each clause. One that begins with a name or a setting keeps its spelling."""
 
@@ -50,4 +55,4 @@ def _sentences(opening: str, reason: Reason) -> str:
 
     first, *others = reason.clauses
     sentences = [opening + first if opening else alone(first), *map(alone, others)]
-    return " ".join(f"{sentence.removesuffix('.')}." for sentence in sentences)
+    return " ".join(map(with_period, sentences))

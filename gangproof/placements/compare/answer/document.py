@@ -122,7 +122,7 @@ def _screen(
     """``caveats`` is the number of kinds to show, or None for all. A view also has a picture of the first loss."""
     policies = len(report.comparison.policies)
     answers = distinct_answers(report, brief=brief_answer, lists_moves=caveats is None, is_view=is_view)
-    said = [sentence for _, finding in answers for sentence in finding.lost + finding.why]
+    unsaid = notes(report, answers, is_view=is_view)
     first = report.comparison.policies[0]
     is_doubt_said = any(finding.states_doubts and results[0] is first for results, finding in answers)
     is_all_in_doubt = is_doubt_said and len(answers) == 1 and all(each.doubts for each in report.comparison.policies)
@@ -145,7 +145,7 @@ def _screen(
     yield " ".join(filter(None, _legend(report, is_brief=merged is not None)))
     yield merged or table
     footnotes = [optimum_remark(report, is_view=is_view)]
-    footnotes += [note.brief if brief_notes else note.text for note in notes(report, " ".join(said), is_view=is_view)]
+    footnotes += [note.brief if brief_notes else note.text for note in unsaid]
     cause = next(iter(first.doubts.values())) if is_doubt_said else ""
     # The note on a gang also lists the other gangs that it concerns.
     footnotes += caveat_paragraphs([each for each in shown_caveats(report) if each.gang or each.text != cause], caveats)

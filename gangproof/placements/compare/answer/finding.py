@@ -1,5 +1,6 @@
 """The parts of an answer, and the words that they share."""
 
+import enum
 import shlex
 import textwrap
 from collections.abc import Iterator, Sequence
@@ -43,6 +44,14 @@ class Recommendation(NamedTuple):
     """Whether it has no change to advise, and refers the reader to another command."""
 
 
+class Topic(enum.Enum):
+    """Something that needs a note, unless a finding has already said it."""
+
+    DOUBTS = enum.auto()
+    WORST_TIE = enum.auto()
+    PREFERENCE_LOSSES = enum.auto()
+
+
 @dataclass(slots=True)
 class Finding:
     """Sentences that answer the three questions. A question without an answer is not shown."""
@@ -54,12 +63,17 @@ class Finding:
     """The decision that ``why`` blames."""
     states_doubts: bool = False
     """Whether ``why`` names the gangs whose start is unknown, with the first cause."""
+    topics: frozenset[Topic] = frozenset()
+    """What ``lost`` and ``why`` cover."""
 
     def __add__(self, other: Finding) -> Finding:
-        decision = self.decision or other.decision
-        states_doubts = self.states_doubts or other.states_doubts
         return Finding(
-            self.lost + other.lost, self.why + other.why, self.changes + other.changes, decision, states_doubts
+            lost=self.lost + other.lost,
+            why=self.why + other.why,
+            changes=self.changes + other.changes,
+            decision=self.decision or other.decision,
+            states_doubts=self.states_doubts or other.states_doubts,
+            topics=self.topics | other.topics,
         )
 
     def sections(self) -> Iterator[tuple[str, list[Recommendation]]]:

@@ -8,6 +8,7 @@ from gangproof.output.text import percent
 from gangproof.placements.compare.answer.losses import loss_clause
 from gangproof.placements.compare.answer.regrets import phase_noun
 from gangproof.placements.wording.amounts import amount_text
+from gangproof.placements.wording.reasons import with_period
 from gangproof.runtime.english import counted
 from reference.cluster import VCORE, Resources
 from reference.errors import series
@@ -93,7 +94,7 @@ def doubt_text(result: PolicyResult) -> str:
         return ""
     verb = "starts" if len(result.doubts) == 1 else "start"
     cause = next(iter(result.doubts.values()))
-    return f"It is unknown whether {series(result.doubts, 3)} really {verb}. Cause: {cause.removesuffix('.')}."
+    return f"It is unknown whether {series(result.doubts, 3)} really {verb}. Cause: {with_period(cause)}"
 
 
 def tie_loss_text(result: PolicyResult) -> str:

@@ -4,14 +4,13 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from gangproof.output.text import percent
-from gangproof.placements.compare.answer.finding import Subject, verb
+from gangproof.placements.compare.answer.finding import Finding, Subject, Topic, verb
 from gangproof.placements.compare.answer.gap import (
     doubt_text,
     open_preferences,
     preference_losses,
     tie_loss_text,
     untried_ties_text,
-    worst_tie_text,
 )
 from gangproof.placements.compare.answer.regrets import amount_in_phase
 from gangproof.placements.compare.dropped_rules import DroppedRule
@@ -21,6 +20,10 @@ from gangproof.runtime.english import counted
 from reference.cluster import Caveat
 from reference.cluster.features import Feature
 from reference.errors import one_line, series
+from solver_placement.comparison.results import PolicyResult
+
+type Answers = Sequence[tuple[Sequence[PolicyResult], Finding]]
+"""Each finding that is shown, with the policies that have it. It is worded for the first of them."""
 
 
 class Note(NamedTuple):
@@ -28,19 +31,25 @@ class Note(NamedTuple):
 
     text: str
     brief: str
-    core: str = ""
-    """The part of ``text`` that an answer may have instead of the whole."""
+    topic: Topic | None = None
 
 
-def notes(compared: Compared, said: str, *, is_view: bool = False) -> list[Note]:
-    """Return each note once, without those that the answers have ``said``."""
+def notes(compared: Compared, answers: Answers, *, is_view: bool = False) -> list[Note]:
+    """Return each note once, without those whose topic the ``answers`` cover."""
     found = [Note(rule.text, f"Every row ignores or simplifies {_subject(rule)}.") for rule in compared.dropped_rules]
     for result in compared.comparison.policies:
         prefix = f"{result.name}: " if len(compared.comparison.policies) > 1 else ""
         own = _of_policy(Subject(compared, result, is_view=is_view))
-        news = (note for note in own if (note.core or note.text) not in said)
+        news = (note for note in own if not _is_covered(note.topic, result, answers))
         found += [Note(prefix + note.text, prefix + note.brief) for note in news]
     return found
+
+
+def _is_covered(topic: Topic | None, result: PolicyResult, answers: Answers) -> bool:
+    covering = [results for results, finding in answers if topic in finding.topics]
+    if topic is Topic.DOUBTS:  # those about the input are the same for several policies, whatever else they lose
+        return any(results[0].doubts == result.doubts for results in covering)
+    return any(other is result for results in covering for other in results)
 
 
 def _subject(rule: DroppedRule) -> str:
@@ -52,18 +61,18 @@ def _of_policy(subject: Subject) -> Iterator[Note]:
     yield from _unproved(subject)
     if result.doubts:
         gangs = list(result.doubts)
-        yield Note(doubt_text(result), f"It is unknown whether {series(gangs, 1)} {verb(gangs, 'start')} now.")
+        brief = f"It is unknown whether {series(gangs, 1)} {verb(gangs, 'start')} now."
+        yield Note(doubt_text(result), brief, Topic.DOUBTS)
     if text := tie_loss_text(result):
         brief = f"Random ties between nodes can raise the gap to {percent(result.worst_gap)}."
-        yield Note(text, brief, core=worst_tie_text(result))
+        yield Note(text, brief, Topic.WORST_TIE)
     elif text := untried_ties_text(result):
         yield Note(text, "The scheduler breaks ties between nodes at random, and not every outcome was tried.")
     names = series(preference.objectives[-1] for preference in result.preferences)
-    for sentences_of in (preference_losses, open_preferences):
+    for sentences_of, topic in ((preference_losses, Topic.PREFERENCE_LOSSES), (open_preferences, None)):
         if sentences := list(sentences_of(result, is_view=subject.is_view)):
-            yield Note(
-                " ".join(sentences), f"The input also states preferences that this comparison leaves out: {names}."
-            )
+            brief = f"The input also states preferences that this comparison leaves out: {names}."
+            yield Note(" ".join(sentences), brief, topic)
     if (losses := result.losses) and losses.is_order_assumed and losses.passed_over:
         text = f"gangproof assumes that the policy takes the gangs in {losses.order}."
         if unexplained := losses.unknown_reasons:

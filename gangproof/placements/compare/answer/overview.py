@@ -1,6 +1,7 @@
 """The answer for several policies: first who loses what, and then each distinct loss once."""
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import Final
 
 from gangproof.placements.compare.answer.finding import Finding, Recommendation, Subject, verb
@@ -99,7 +100,7 @@ def _merged(alike: Sequence[tuple[PolicyResult, Finding]], *, is_whole: bool) ->
     changes = list(_merged_changes(alike))
     if not is_whole and (more := changes[_MAX_CHANGES:]):
         changes[_MAX_CHANGES:] = [Recommendation(f"--verbose has {counted(len(more), 'more change')}.")]
-    return Finding(finding.lost, why, changes, finding.decision, finding.states_doubts and why is finding.why)
+    return replace(finding, why=why, changes=changes, states_doubts=finding.states_doubts and why is finding.why)
 
 
 def _merged_changes(alike: Sequence[tuple[PolicyResult, Finding]]) -> Iterator[Recommendation]:

@@ -11,7 +11,7 @@ from typing import Final
 from gangproof.inputs.about import policy_title
 from gangproof.inputs.placement_settings import PREFIX, settings_to_try
 from gangproof.inputs.setups import CONFIG
-from gangproof.placements.compare.answer.finding import Finding, Recommendation, Subject, verb
+from gangproof.placements.compare.answer.finding import Finding, Recommendation, Subject, Topic, verb
 from gangproof.placements.compare.answer.gap import (
     doubt_text,
     extra_nodes_text,
@@ -91,7 +91,7 @@ def _of_placement(subject: Subject) -> Finding:
         return _in_this_order(result, found)
     if result.doubts.keys() & subject.compared.doubts.keys():
         lost = "That is unknown, because gangproof could not use all of the input."
-        return Finding([lost], [doubt_text(result)], states_doubts=True)
+        return Finding([lost], [doubt_text(result)], states_doubts=True, topics=frozenset({Topic.DOUBTS}))
     if losses.held_back_loss and losses.held_back_loss.value:
         return _in_this_order(result, _by_rules(subject, losses))
     if result.standing.falls_short:
@@ -99,7 +99,8 @@ def _of_placement(subject: Subject) -> Finding:
     if worst := worst_tie_text(result):
         why = f"{policy_title(result.name)} chooses at random among nodes that it rates equally."
         shown = "With luck nothing is lost, as in the run that the table shows."
-        return Finding(["That depends on chance.", worst], [why, shown], list(_setting_against_ties(subject)))
+        changes = list(_setting_against_ties(subject))
+        return Finding(["That depends on chance.", worst], [why, shown], changes, topics=frozenset({Topic.WORST_TIE}))
     if result.is_cut_short:
         return Finding(
             [
@@ -262,7 +263,9 @@ def _without_lost_gangs(subject: Subject, losses: Losses) -> Finding:
         else [*preference_losses(result, is_view=subject.is_view), *filter(None, [extra_nodes_text(result)])]
     )
     found = Finding([_verdict(subject, losses, is_qualified=bool(smaller_losses))])
-    if waiting:
+    if not waiting:
+        found.topics = frozenset({Topic.PREFERENCE_LOSSES})
+    else:
         found.lost.append(f"{series(waiting, 1 if waiting[2:] else 2)} still {verb(waiting, 'wait')}.")
         held = {held.gang: held for held in losses.held_back}
         first, *others = waiting

@@ -16,6 +16,7 @@ from solver_placement.comparison.results import PolicyResult
 from solver_placement.objectives.amount import counted_resource
 
 _MAX_REGRETS: Final = 3
+_MAX_NODES: Final = 4
 _IF_REARRANGED: Final = "if the shares of GPUs there are on the right cards"
 
 
@@ -156,8 +157,16 @@ def _choices(regret: Regret) -> tuple[str, str]:
         return f"flavor {series(list(regret.chosen_flavors))}", f"flavor {series(list(regret.better_flavors))}"
     if not regret.chosen:
         return "", _nodes(regret.better)
-    has_same_nodes = _nodes(regret.chosen) == _nodes(regret.better)
+    has_same_nodes = _shown_nodes(regret.chosen) == _shown_nodes(regret.better)
     return _nodes(regret.chosen, names_groups=has_same_nodes), _nodes(regret.better, names_groups=has_same_nodes)
+
+
+def _shown_nodes(cells: Sequence[Assignment]) -> tuple[list[tuple[str, int]], int]:
+    """Return what a reader sees of the nodes: the first few with their numbers of pods, and how many there are."""
+    pods = Counter[str]()
+    for cell in cells:
+        pods[cell.node] += cell.count
+    return sorted(pods.items())[:_MAX_NODES], len(pods)
 
 
 def _nodes(cells: Sequence[Assignment], *, names_groups: bool = False) -> str:
@@ -168,4 +177,4 @@ def _nodes(cells: Sequence[Assignment], *, names_groups: bool = False) -> str:
     for (node, group), count in sorted(pods.items()):
         what = counted(count, f"{group} pod".strip())
         names.append(f"{node} ({what})" if group or count > 1 else node)
-    return series(names, 4)
+    return series(names, _MAX_NODES)
