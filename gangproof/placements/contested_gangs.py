@@ -9,7 +9,7 @@ quota is *shared*. A `Claim` is what one gang asks for, and it is *short* if the
 """
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from gangproof.analysis.verification.bounds import Room
@@ -70,19 +70,32 @@ def _shared_quotas(room: Room, gangs: Sequence[Application]) -> set[Quota]:
 
 
 def _short_of_nodes(room: Room, claims: Sequence[Claim]) -> set[str]:
-    """A pod that finds no node may reserve one, and then keeps all other pods off it."""
+    """Return the claims with a pod that may find no node. Equal pods fare alike, so each shape is counted once."""
+    pods = Counter[Shape]()
+    for claim in claims:
+        for shape, count in claim.asks:
+            pods[shape] += count
+    scarce = _scarce_shapes(room, pods)
+    return {claim.name for claim in claims if any(shape in scarce for shape, _ in claim.asks)}
+
+
+def _scarce_shapes(room: Room, pods: Mapping[Shape, int]) -> set[Shape]:
+    """A pod that finds no node may reserve one and keep all others off it, which may make further shapes scarce."""
     whole_node = total(node.capacity for node in room.inventory.cluster.nodes)  # at least as large as any
-    enlarged = {shape: replace(shape, request=whole_node) for claim in claims for shape, _ in claim.asks}
-    reserving = {
-        claim: replace(claim, asks=[(enlarged[shape], pods) for shape, pods in claim.asks]) for claim in claims
+    rivals = {
+        shape: Claim(name=f"shape {number}", asks=[(shape, count)], bound=(), quotas=())
+        for number, (shape, count) in enumerate(pods.items())
     }
-    short: set[str] = set()
+    scarce: set[Shape] = set()
     while True:
-        rivals = [reserving[claim] if claim.name in short else claim for claim in claims]
-        found = room.short_of_nodes(claims, rivals)
-        if found <= short:
-            return short
-        short |= found
+        others = {claim.name: shape for shape, claim in rivals.items() if shape not in scarce}
+        short = room.short_of_nodes([rivals[shape] for shape in others.values()], list(rivals.values()))
+        if not short:
+            return scarce
+        for name in short:
+            shape = others[name]
+            scarce.add(shape)
+            rivals[shape] = replace(rivals[shape], asks=[(replace(shape, request=whole_node), pods[shape])])
 
 
 def _short_of_places(room: Room, claims: Collection[Claim]) -> set[str]:
