@@ -48,8 +48,13 @@ def notes(compared: Compared, answers: Answers, *, is_view: bool = False) -> lis
 def _is_covered(topic: Topic | None, result: PolicyResult, answers: Answers) -> bool:
     covering = [results for results, finding in answers if topic in finding.topics]
     if topic is Topic.DOUBTS:  # those about the input are the same for several policies, whatever else they lose
-        return any(results[0].doubts == result.doubts for results in covering)
+        return any(_stated_doubts(results[0]) == _stated_doubts(result) for results in covering)
     return any(other is result for results in covering for other in results)
+
+
+def _stated_doubts(result: PolicyResult) -> tuple[list[str], str]:
+    """An answer gives the gangs in doubt, and only the first cause."""
+    return list(result.doubts), next(iter(result.doubts.values()))
 
 
 def _subject(rule: DroppedRule) -> str:
