@@ -58,7 +58,9 @@ def with_queues(cpus, gangs, **limits):
     nodes = [gp.Node(f"n{number}", gp.Resources(vcore=1000 * size, memory=100)) for number, size in enumerate(cpus)]
     queues = [gp.Queue(name, **limits) for name in sorted({each.queue for each in gangs})]
     gangs = [replace(each, submitted=number) for number, each in enumerate(gangs)]
-    return gp.Cluster(tuple(nodes), QueueTree(gp.Queue("root", children=tuple(queues))), tuple(gangs), system="yunikorn")
+    return gp.Cluster(
+        tuple(nodes), QueueTree(gp.Queue("root", children=tuple(queues))), tuple(gangs), system="yunikorn"
+    )
 
 
 TEN = [gang(f"g{number}", f"q{number}", 1) for number in range(10)]
