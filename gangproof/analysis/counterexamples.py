@@ -19,6 +19,8 @@ from reference.dynamics.scheduler import TimerKind
 from reference.dynamics.workloads import SPARK
 
 _FOREVER: Final = "can wait forever, even after all other work has finished"
+_Fates = Mapping[str, Sequence[str]]
+"""What can happen, in words that follow a gang's name, and the gangs to which it can."""
 
 
 def starvations(analysis: Analysis, bad: Mapping[str, Found], budget: Budget) -> Iterator[Violation]:
@@ -35,24 +37,30 @@ def starvations(analysis: Analysis, bad: Mapping[str, Found], budget: Budget) ->
 def _starvation(analysis: Analysis, state: State, names: Sequence[str], budget: Budget) -> Violation:
     reasons = {name: holding(state, name) for name in names}
     workloads = list(dict.fromkeys(state.gangs[name].workload for name in names if name in state.gangs))
-    text, already = f"{listed(names)} {_FOREVER}", False
-    timeout = None
+    fates: _Fates = {_FOREVER: names}
+    text, already, timeout = "", False, None
     if state.looping:
-        text = f"{listed(sorted(state.looping))} can be evicted and placed again without end"
+        fates = {"can be evicted and placed again without end": sorted(state.looping)}
     elif all(reasons[name].code is ReasonCode.REJECTED and name not in state.gangs for name in names):
         text, already = f"the scheduler rejects {listed(names)}", True
     elif not workloads:
-        text = f"{listed(names)} can fail before {'they start' if names[1:] else 'it starts'}"
+        fates = {f"can fail before {'they start' if len(names) > 1 else 'it starts'}": names}
     elif staged := _staged(analysis.model, state, workloads):
         text, already = staged, _is_in_snapshot(analysis, state, workloads, budget)
     elif analysis.model.timers(state):
-        text, timeout = _with_timeouts(analysis, state, names, budget)
+        fates, timeout = _with_timeouts(analysis, state, names, budget)
         already = all(map(state.pods_of, workloads)) and _is_in_snapshot(analysis, state, workloads, budget)
-    found = violation(analysis.cluster, text, reasons, state.steps, in_snapshot=already)
+    predicate = ""
+    if not text:
+        text = ", and ".join(f"{listed(gangs)} {fate}" for fate, gangs in fates.items() if gangs)
+        predicate = next((fate for fate, gangs in fates.items() if set(gangs) == set(names)), "")
+    found = violation(analysis.cluster, text, reasons, state.steps, in_snapshot=already, predicate=predicate)
     return replace(found, timeout=timeout, is_loop=bool(state.looping))
 
 
-def _with_timeouts(analysis: Analysis, state: State, names: Sequence[str], budget: Budget) -> tuple[str, Timer | None]:
+def _with_timeouts(
+    analysis: Analysis, state: State, names: Sequence[str], budget: Budget
+) -> tuple[_Fates, Timer | None]:
     """Say which of these gangs a timeout lets start, which it fails, and which still wait.
 
     Also return the first timeout, unless a gang still waits after all of them.
@@ -71,13 +79,12 @@ def _with_timeouts(analysis: Analysis, state: State, names: Sequence[str], budge
     except Exhausted:
         freed = candidates
     waiting = set(names) - freed - failing
-    fates = (
-        (freed, f"may not start until a {timers[0].kind} passes"),
-        (waiting, _FOREVER),
-        (failing - freed, "can time out before starting"),
-    )
-    text = ", and ".join(f"{listed(own)} {fate}" for some, fate in fates if (own := [n for n in names if n in some]))
-    return text, None if waiting else timers[0]
+    fates = {
+        f"may not start until a {timers[0].kind} passes": [name for name in names if name in freed],
+        _FOREVER: [name for name in names if name in waiting],
+        "can time out before starting": [name for name in names if name in failing - freed],
+    }
+    return fates, None if waiting else timers[0]
 
 
 def _ending_timeout(model: Model, state: State, gangs: Collection[str]) -> Timer | None:
@@ -100,8 +107,8 @@ def reserved_node(analysis: Analysis, state: State, pair: Sequence[str]) -> Viol
 
 def left_below(analysis: Analysis, state: State, reasons: Mapping[str, Reason]) -> Violation:
     """Describe the gangs that a run has left below their minimum."""
-    text = f"{listed(reasons)} can be left running with fewer pods than the minimum"
-    return violation(analysis.cluster, text, reasons, state.steps)
+    predicate = "can be left running with fewer pods than the minimum"
+    return violation(analysis.cluster, f"{listed(reasons)} {predicate}", reasons, state.steps, predicate=predicate)
 
 
 def soft_timeout(analysis: Analysis, found: Found, gang: Gang) -> Violation:
@@ -149,8 +156,10 @@ def already_below(analysis: Analysis) -> Violation | None:
                 continue
             cause = cause_of(present, name)
         reasons[name] = prefixed(f"runs {len(gang.pods)} of the {gang.status.minimum} pods that it needs", cause)
-    text = f"{listed(reasons, 'is', 'are')} running with fewer pods than the minimum"
-    return violation(analysis.cluster, text, reasons, in_snapshot=True) if reasons else None
+    if not reasons:
+        return None
+    predicate = f"{'are' if len(reasons) > 1 else 'is'} running with fewer pods than the minimum"
+    return violation(analysis.cluster, f"{listed(reasons)} {predicate}", reasons, in_snapshot=True, predicate=predicate)
 
 
 def holding(state: State, name: str) -> Reason:

@@ -203,9 +203,11 @@ def _add_result(
 ) -> None:
     opening = "As a result" if problem.questions == [Question.DEADLOCK] else "Also"
     problem.questions.append(question)
-    text, names = _summary(gangs, violations) or f"{listed(gangs)} {_OUTCOMES[question]}", f"{listed(gangs)} "
-    if gangs[1:] and set(gangs) == set(problem.gangs) and text.startswith(names):
-        text = f"they {text.removeprefix(names)}"
+    exact = _about_just(gangs, violations)
+    predicate = exact.predicate if exact else _OUTCOMES[question]
+    text = exact.summary if exact else f"{listed(gangs)} {predicate}"
+    if predicate and len(gangs) > 1 and set(gangs) == set(problem.gangs):
+        text = f"they {predicate}"
     if text != problem.title and not _advice_has_timeout(problem, violations, diagnoses.get(gangs[0])):
         problem.why.append(f"{opening}, {text}.")
 
@@ -218,9 +220,9 @@ def _advice_has_timeout(problem: ReportedProblem, violations: Sequence[Violation
     return all(each.code is ReasonCode.PLACEHOLDER_TIMEOUT for each in reasons)
 
 
-def _summary(gangs: Collection[str], violations: Sequence[Violation]) -> str:
-    """A violation's own summary is the most exact, if it is about just these gangs."""
-    return next((each.summary for each in violations if each.reasons.keys() == set(gangs)), "")
+def _about_just(gangs: Collection[str], violations: Sequence[Violation]) -> Violation | None:
+    """Return the violation that is about just these gangs. Its own summary is the most exact."""
+    return next((each for each in violations if each.reasons.keys() == set(gangs)), None)
 
 
 def _of_cause(
@@ -236,12 +238,12 @@ def _of_cause(
     if own[0] and own[0].outlook is Outlook.NEVER:  # its advice follows on from its present cause
         why = _cause({**reasons, own[0].gang: own[0].reason}, earlier)
     else:
-        title, reason = _summary(reasons, violations) or title, next(iter(reasons.values()))
+        exact, reason = _about_just(reasons, violations), next(iter(reasons.values()))
+        title = exact.summary if exact else title
         is_certain = question is not Question.BELOW_MINIMUM or any(
             each.in_snapshot for each in violations if each.reasons.keys() & reasons.keys()
         )
-        is_in_title = len(reasons) == 1 and title.endswith(reason)  # Ray's title has the reason
-        why = [] if is_in_title else _cause(reasons, earlier, is_certain=is_certain)
+        why = [] if exact and exact.states_reason else _cause(reasons, earlier, is_certain=is_certain)
         loops = (each for each in violations if each.is_loop and each.reasons.keys() == reasons.keys())
         if (loop := next(loops, None)) and reason.code is ReasonCode.PREEMPTED:  # that reason repeats the title
             why = _evictions(loop)

@@ -190,6 +190,7 @@ def violation(
     steps: Iterable[Step] = (),
     *,
     in_snapshot: bool = False,
+    predicate: str = "",
 ) -> Violation:
     """Return a violation with the queues and resources that the reasons name."""
     gangs = cluster.gangs()
@@ -197,7 +198,13 @@ def violation(
     queues.update(str(each.details.get("queue", "")) for each in reasons.values())
     resources = {str(each.details["resource"]) for each in reasons.values() if "resource" in each.details}
     return Violation(
-        summary, dict(reasons), tuple(steps), tuple(sorted(queues - {""})), tuple(sorted(resources)), in_snapshot
+        summary,
+        dict(reasons),
+        tuple(steps),
+        queues=tuple(sorted(queues - {""})),
+        resources=tuple(sorted(resources)),
+        in_snapshot=in_snapshot,
+        predicate=predicate,
     )
 
 

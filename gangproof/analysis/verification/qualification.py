@@ -40,7 +40,9 @@ def qualified(result: Result, analysis: Analysis, budget: Budget) -> Result:
     if doubt:
         result = Result.unknown(question, doubt, caveats=result.caveats)
     if refused and question is Question.NEVER_STARTS:
-        first = violation(analysis.cluster, f"{listed(refused)} cannot start as submitted", refused, in_snapshot=True)
+        predicate = "cannot start as submitted"
+        summary = f"{listed(refused)} {predicate}"
+        first = violation(analysis.cluster, summary, refused, in_snapshot=True, predicate=predicate)
         others = (each for each in result.violations if not refused.keys() >= each.reasons.keys())
         result = Result.violated(question, first, *others)
     unsure = (each for each in analysis.model.workloads.values() if each.lifetime is not Lifetime.SERVICE)

@@ -76,6 +76,10 @@ class Violation:
     """For a deadlock or a wait that does not last for ever, the first of the timeouts that end it."""
     is_loop: bool = False
     """Whether the steps end in an eviction loop."""
+    predicate: str = ""
+    """If ``summary`` says the same of all its gangs, the words after their names."""
+    states_reason: bool = False
+    """Whether ``summary`` already has the reason of its only gang."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,6 +1,7 @@
 """The four questions about a Ray cluster."""
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.doubt_kinds import DoubtCode
@@ -58,7 +59,7 @@ class _Verifier:
                 text = (
                     f"{name} loses its bundles on {series(nodes)}, which the autoscaler terminates, and keeps the rest"
                 )
-                violations.append(Violation(text, {name: Reason(text, ReasonCode.PREEMPTED)}))
+                violations.append(Violation(text, {name: Reason(text, ReasonCode.PREEMPTED)}, states_reason=True))
         proof = "placement groups start whole, and each that has lost a node gets its bundles back"
         return self._result(Question.BELOW_MINIMUM, violations, self._doubts_about_holders(1), proof)
 
@@ -86,7 +87,7 @@ class _Verifier:
         doubts = [f"{name}: {doubt}" for name, (_, doubt) in self._fates.items() if doubt]
         unsure = (each for each in self._pending.values() if each.outlook is Outlook.UNKNOWN)
         doubts += [f"{each.gang}: {each.reason}" for each in unsure]
-        violations = [self._violation(f"{name} may never start: {self._reason(name)}", [name]) for name in lost]
+        violations = [self._never_starts(name) for name in lost]
         proof = "all demand starts within the autoscaler's limits, in whatever order the running work ends"
         return self._result(
             Question.NEVER_STARTS, violations, doubts, proof if self._fates or others else "nothing waits"
@@ -109,6 +110,9 @@ class _Verifier:
 
     def _reason(self, name: str) -> Reason:
         return self._pending[name].reason if name in self._pending else Reason("other demand can take its nodes first")
+
+    def _never_starts(self, name: str) -> Violation:
+        return replace(self._violation(f"{name} may never start: {self._reason(name)}", [name]), states_reason=True)
 
     def _violation(self, summary: str, names: list[str]) -> Violation:
         fates = [self._fates[name][0] if name in self._fates else Fate(Starts.NEVER) for name in names]
