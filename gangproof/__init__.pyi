@@ -16,13 +16,13 @@ from .designs.prove.api import verify_certificate as verify_certificate
 from .designs.public import Between as Between
 from .designs.public import Outcome as Outcome
 from .designs.replay import replay as replay
+from .designs.show import show as show
 from .designs.slice import check_slice as check_slice
 from .designs.specs import Spec as Spec
 from .designs.specs import combine as combine
 from .designs.specs import machine as machine
 from .designs.specs import vary as vary
 from .designs.stepping import run as run
-from .designs.stepping import show as show
 from .designs.sweeps.api import sweep as sweep
 from .designs.walks import simulate as simulate
 from .inputs.api import load as load

@@ -13,7 +13,6 @@ from typing import Final
 from gangproof.inputs.linked_pages import include_linked_pages
 from gangproof.runtime.english import capitalised
 from reference.errors import InputError
-from specs.registry import SOURCE_DESIGNS
 
 _OUTWARD_LINK = re.compile(r"\[(?P<text>[^][]*)\]\(\.\./\.\./(?P<path>[^)#]+)[^)]*\)")
 """A link from an example to the rest of the repository, which a copy lacks."""
@@ -125,7 +124,8 @@ def example(name: str, destination: str | Path | None = None) -> Path:
 
 
 def _advice_for_unknown(name: str, known: Iterable[str]) -> str:
-    similar = [f"{name}:design"] if name in SOURCE_DESIGNS else difflib.get_close_matches(name, known, n=1)
+    design = f"{name}:design"
+    similar = [design] if design in _SPEC_FILES else difflib.get_close_matches(name, known, n=1)
     return f"Did you mean {similar[0]}?" if similar else "To list the examples, run: gangproof example"
 
 

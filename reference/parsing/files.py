@@ -231,6 +231,8 @@ def _as_utf8(data: bytes) -> tuple[bytes, str]:
     data = data.removeprefix(codecs.BOM_UTF8)
     if LOG_START in data:  # a dump is not one text: the logs between its objects may hold any bytes
         return data, ""
+    if data.isascii():  # most inputs
+        return data, ""
     import charset_normalizer  # slow to load
 
     # Names and numbers look like noise, so the library gets no sample to judge. It then takes the first encoding that

@@ -10,7 +10,6 @@ from dataclasses import replace
 from typing import Final
 
 from gangproof.designs.selection import inherited_violations
-from model.explain.guards import blocking_amount
 from model.explore.coverage.blocked import conjuncts_of
 from model.language import Machine
 from model.results.leading import MainProperty
@@ -44,6 +43,8 @@ def _obstacle(verdict: Verdict, built: Machine) -> str:
     blocked = next((each for each in unseen.blocked if each.action in verdict.never_fired[:1]), None)
     if blocked is None or verdict.coverage.distinct_states > _MAX_STATES:
         return ""
+    from model.explain.guards import blocking_amount  # slow to load, and most verdicts need no explanation
+
     action = next(action for action in built.actions if action.name == blocked.action)
     conjuncts = conjuncts_of(action)
     never_true = [conjuncts[numbers[0]] for numbers in blocked.never_together if len(numbers) == 1]
