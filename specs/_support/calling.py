@@ -106,6 +106,7 @@ def located_error(error: BaseException, file: str) -> str:
     """Format ``file:line: Kind: message``, using the innermost line of ``file`` in the traceback, if any."""
     if isinstance(error, SyntaxError) and error.filename:
         return f"{shown_file(error.filename)}:{error.lineno}: {type(error).__name__}: {error.msg}"
-    frames = traceback.extract_tb(error.__traceback__)
-    lines = [f":{frame.lineno}" for frame in frames if Path(frame.filename).name == Path(file).name]
+    name = Path(file).name
+    frames = traceback.walk_tb(error.__traceback__)
+    lines = [f":{line}" for frame, line in frames if Path(frame.f_code.co_filename).name == name]
     return f"{shown_file(file)}{lines[-1] if lines else ''}: {explained(error)}"

@@ -11,6 +11,7 @@ from types import CodeType, FrameType
 from typing import Any, Final
 
 from model.language.python import stack
+from model.language.python.errors import LANGUAGE
 
 type Tracer = Callable[[FrameType, Any, Any], Any]
 type Listener = Callable[[FrameType, str, Any], None]
@@ -24,7 +25,10 @@ _UNREPORTED: Final = frozenset(
 
 
 class Watch:
-    """One traced call. ``listener`` gets the events of each frame that ``is_wanted`` when it starts or resumes."""
+    """One traced call. ``listener`` gets the events of each frame that ``is_wanted`` when it starts or resumes.
+
+    The frames of the language itself are never wanted.
+    """
 
     def __init__(self, is_wanted: Callable[[FrameType], bool], listener: Listener) -> None:
         self.is_complete = False
@@ -57,6 +61,8 @@ class Watch:
             outer = self._outer(frame, event, argument)
             if sys.gettrace() is self._outer:  # coverage.py installs itself at each call
                 sys.settrace(self._on_call)
+        if frame.f_code.co_filename.startswith(LANGUAGE):  # most calls, so they are dismissed at once
+            return outer
         return self._follow(frame, outer) if self._is_wanted(frame) else outer
 
     def _follow(self, frame: FrameType, outer: Tracer | None) -> Tracer:

@@ -200,7 +200,8 @@ class Audit:
         if recording.doubts:
             self.doubts[recording.name] = self.doubts.get(recording.name, {}) | recording.doubts
         self._found = None
-        if not all(owner_of(site.call.code).is_shipped for site in sites):
+        files = {site.call.code.co_filename for site in sites}
+        if not all(owner_of(file).is_shipped for file in files):
             from model.language.slips.lost import unused_sites
 
             # The translation builds expressions that it may not need, such as the value of a name after a branch.

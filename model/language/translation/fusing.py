@@ -293,7 +293,7 @@ def _move(recording: Recording, moves: dict[Stage, Stage]) -> None:
     roots = [expr for expr, _ in _roots(recording)]
     sites = (update.origin for update in recording.updates if update.origin is not None)
     roots += [condition for site in sites for condition in site.conditions]
-    if roots:
+    if moves and roots:
         for expr in walk(*roots):
             if expr.stage is not None:
                 expr.stage = moves.get(expr.stage, expr.stage)

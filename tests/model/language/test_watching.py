@@ -51,7 +51,7 @@ def test_a_missed_instruction_is_noticed(function) -> None:
 
 def test_nothing_is_seen_at_the_prompt_of_a_debugger() -> None:
     answers = []
-    Watch(lambda _: answers.append(is_complete(ordinary)), print).call(list)
+    Watch(lambda _: answers.append(is_complete(ordinary)), print).call(lambda: None)
     assert answers
     assert not any(answers)
 
