@@ -19,7 +19,6 @@ call changes is lost in a worker. And the map reads ``items`` further than the l
 """
 
 import contextlib
-import functools
 import itertools
 import os
 import sys
@@ -209,8 +208,8 @@ class Prefetched[R]:
     """Yields the results of a generator, which one worker runs ahead while this process does other work.
 
     It is for a sequence in which each step depends on the steps before it, but on nothing that the loop does. If the
-    worker is lost, this process runs its own copy of the generator up to the same place. ``portable`` makes a result
-    fit for pickling, and the other arguments are those of `ParallelMap`.
+    worker is lost, this process runs its own copy of the generator up to the same place. The arguments are those of
+    `ParallelMap`.
     """
 
     def __init__(
@@ -218,15 +217,13 @@ class Prefetched[R]:
         results: Iterator[R],
         *,
         ahead: int,
-        portable: Callable[[R], R] = lambda result: result,
         check: Callable[[], None] = lambda: None,
         may_fork: Callable[[], bool] = lambda: True,
     ) -> None:
         self._numbered: Final = enumerate(results)
         self._map: Final = ParallelMap(
-            functools.partial(self._at, lambda result: result),
+            self._at,
             itertools.count(),
-            in_worker=functools.partial(self._at, portable),
             workers=min(1, allowed_cpus() - 1),
             ahead=ahead,
             check=check,
@@ -253,11 +250,11 @@ class Prefetched[R]:
         """See `ParallelMap.work_ahead`."""
         self._map.work_ahead()
 
-    def _at(self, convert: Callable[[R], R], position: int) -> list[R]:
+    def _at(self, position: int) -> list[R]:
         """The result at this position, or an empty list beyond the end."""
         for number, result in self._numbered:
             if number == position:
-                return [convert(result)]
+                return [result]
         return []
 
 

@@ -1,18 +1,15 @@
 """Each search that uses worker processes gives the same answer with two as with none, with its counts and examples."""
 
-import math
 import os
 import re
 
 import pytest
 
 import gangproof
-from gangproof.placements.compare.tie_outcomes import TieBudget, TieSearch
 from gangproof.runtime.parallel import is_worker
 from model.parameters.draws.search import DrawnSearch
 from reference.framework import get_policy
-from reference.manifests import load
-from tests.helpers.gangproof.configurations import FLAWED, SOUND, gpu_nodes, made, saved, volcano
+from tests.helpers.gangproof.configurations import FLAWED, SOUND, saved
 from tests.helpers.notebooks.shell import IMPORTS, kernel
 from tests.helpers.paths import ROOT
 from tests.helpers.workers import two_workers
@@ -68,14 +65,14 @@ def without_times(value):
     return list(map(without_times, value)) if isinstance(value, list) else value
 
 
-def same_answer(search, told=lambda result: without_times(gangproof.to_json(result))):
-    """Return the answer with workers, and the results that they have delivered."""
+def same_answer(search):
+    """Return the answer with workers."""
     alone = search()
     with two_workers() as delivered:
         shared = search()
-    assert told(shared) == told(alone)
+    assert without_times(gangproof.to_json(shared)) == without_times(gangproof.to_json(alone))
     assert any(delivered)
-    return shared, delivered
+    return shared
 
 
 def written(folder, **texts):
@@ -89,7 +86,7 @@ def written(folder, **texts):
 def test_the_draws_of_a_spec_in_a_notebook(text, status):
     with kernel() as notebook:
         notebook.run_all({"imports": IMPORTS, "spec": text})
-        result, _ = same_answer(lambda: notebook.run("check", "gangproof.check(pool, draws=8)"))
+        result = same_answer(lambda: notebook.run("check", "gangproof.check(pool, draws=8)"))
     assert result.exit_status == status
     assert status or result.draws.screened
 
@@ -112,7 +109,7 @@ def test_a_fault_is_found_although_it_kills_the_worker(tmp_path, monkeypatch):
 
 def test_the_draws_of_a_change(tmp_path):
     old, new = written(tmp_path, old=WRONG, new=RIGHT)
-    result, _ = same_answer(lambda: gangproof.diff(old, new, draws=8))
+    result = same_answer(lambda: gangproof.diff(old, new, draws=8))
     assert result.draws.screened
 
 
@@ -129,30 +126,6 @@ def test_the_samples_of_a_ranking_never_run_a_users_policy_in_a_worker(tmp_path)
             (tmp_path / str(os.getpid())).touch()
         return get_policy("first-fit").schedule(cluster)
 
-    result, _ = same_answer(lambda: gangproof.rank(JOBS, [mine, "kubernetes", "volcano"], nodes=NODES, samples=4))
+    result = same_answer(lambda: gangproof.rank(JOBS, [mine, "kubernetes", "volcano"], nodes=NODES, samples=4))
     assert (result.samples, list(tmp_path.iterdir())) == (4, [])
     assert not any(policy.failure for policy in result.policies)
-
-
-def volcano_job(number, pods, gpus):
-    container = {"name": "main", "resources": {"limits": {"nvidia.com/gpu": gpus}}}
-    task = {"name": "worker", "replicas": pods, "template": {"spec": {"containers": [container]}}}
-    spec = {"schedulerName": "volcano", "minAvailable": pods, "queue": "speech", "tasks": [task]}
-    return made("batch.volcano.sh/v1alpha1", "Job", f"job-{number}", "ml", spec=spec)
-
-
-@pytest.mark.parametrize("budget", [TieBudget(runs=20, node_visits=10**6), TieBudget(runs=99, node_visits=250)])
-def test_the_ties_of_a_scheduler(budget, tmp_path):
-    shapes = [(2, 3), (3, 2), (1, 5), (2, 1), (1, 8), (2, 4), (2, 6)]
-    jobs = [volcano_job(number, *shape) for number, shape in enumerate(shapes)]
-    cluster = load(saved(tmp_path, [*volcano("gang", speech={}), *gpu_nodes(4), *jobs])).cluster
-    usual = get_policy("volcano").run(cluster).placement
-
-    def told(outcomes):
-        placements = [(each.assignments, dict(each.pending)) for each in outcomes.placements]
-        return placements, outcomes.runs, outcomes.is_complete
-
-    search = TieSearch(cluster, "volcano", None, budget, only_admission=False, seed=0)
-    outcomes, delivered = same_answer(lambda: search(usual, math.inf), told)
-    assert len(outcomes.placements) > 1
-    assert any(None in (run.known_causes or {}).values() for (run,) in filter(None, delivered))

@@ -1,23 +1,19 @@
 """Runs a reference scheduler under other outcomes of the ties that the real one breaks at random."""
 
 # float: seconds only
-import contextlib
-import math
 import random
 import time
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from functools import cache, partial
-from typing import Any, Final
+from functools import partial
+from typing import Final
 
 from gangproof.analysis.ample_room import always_has_room
 from gangproof.analysis.profiles.registry import scheduler_of, system_of
 from gangproof.placements.compare.contenders import Row
-from gangproof.runtime.parallel import Prefetched
-from reference.cluster import Cluster, Placement, Reason
+from reference.cluster import Cluster, Placement
 from reference.dynamics import Model
 from reference.dynamics.ties import distinct_nodes
-from reference.framework.causes import DeferredCauses, causes_of
 from reference.framework.choices import Choices, every_outcome
 from reference.framework.registry import is_external
 from reference.framework.ties import ALWAYS_SCORED_NODES, NodeChoices, Nodes
@@ -36,50 +32,10 @@ THOROUGH: Final = TieBudget(runs=256, node_visits=300_000)
 """A few CPU seconds at most."""
 BRIEF: Final = TieBudget(runs=64, node_visits=30_000)
 """For ``review``, where the comparison is one of several answers."""
-_RUNS_AHEAD: Final = 4
-"""A random run takes about as long as a listed one, so the worker needs no great lead."""
 
 
 class _OverBudget(Exception):
     pass
-
-
-@dataclass(slots=True)
-class _Meter:
-    """Counts the nodes that runs score, and ends a run at either limit."""
-
-    nodes: int
-    most_visits: int
-    deadline: float
-    visits: int = 0
-
-    def scan(self) -> None:
-        self.add(self.nodes)
-
-    def add(self, visits: int) -> None:
-        self.visits += visits
-        if self.visits > self.most_visits or (visits and time.monotonic() > self.deadline):
-            raise _OverBudget
-
-    def watching(self, nodes: Nodes | None) -> Nodes | None:
-        return nodes and replace(nodes, after_scan=self.scan, is_sampled=False, reached=set())
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class _RandomRun:
-    """A run with random ties. ``chance`` is the state of the generator before it, from which it can be repeated."""
-
-    placement: Placement
-    visits: int
-    has_ties: bool
-    chance: tuple[Any, ...]
-    known_causes: dict[str, Reason | None] | None = None
-    """From a worker, these stand for ``placement.pending``. To pickle that would work out every deferred cause."""
-
-    def portable(self) -> _RandomRun:
-        if not isinstance(causes := self.placement.pending, DeferredCauses):
-            return self
-        return replace(self, placement=replace(self.placement, pending={}), known_causes=causes.known)
 
 
 class _RandomChoices(Choices):
@@ -112,13 +68,16 @@ class TieSearch:
         self._scheduler = scheduler_of(policy, options)
         self._budget = budget
         self._only_admission = only_admission
-        self._seed = seed
+        self._chance = random.Random(seed)
+        self._visits = 0
+        self._deadline = 0.0
 
     def __call__(self, usual: Placement, deadline: float) -> Outcomes | None:
         """Return the outcomes that differ from ``usual``, or None if the policy has no random ties."""
         if not self._scheduler.draws_nodes:
             return None
         has_tied_pods = any(map(self._scheduler.has_tied_pods, self._cluster.applications))
+        self._deadline = deadline
         nodes = self._nodes_that_differ(usual)
         if nodes is None and not (has_tied_pods or usual.evictions):
             return Outcomes((), 0, is_complete=True)
@@ -128,14 +87,12 @@ class TieSearch:
         runs = 0
         # A larger cluster is scored in random samples, so that nodes can win without a tie.
         is_complete = nodes is None or len(self._cluster.nodes) <= ALWAYS_SCORED_NODES
-        random_runs = Prefetched(self._random_runs(nodes, deadline), ahead=_RUNS_AHEAD, portable=_RandomRun.portable)
         try:
-            with random_runs:
-                for placement in self._runs(nodes, deadline, random_runs):
-                    runs += 1
-                    found.setdefault(self._key(placement), placement)
-                    if runs >= self._budget.runs or time.monotonic() > deadline:
-                        raise _OverBudget
+            for placement in self._runs(nodes):
+                runs += 1
+                found.setdefault(self._key(placement), placement)
+                if runs >= self._budget.runs or time.monotonic() > deadline:
+                    raise _OverBudget
         except _OverBudget:
             is_complete = False
         return Outcomes(tuple(found.values())[1:], runs, is_complete)
@@ -154,50 +111,24 @@ class TieSearch:
             return None
         # Like an eviction, the other objectives depend on whose pods are on a node, and not only on its room.
         pods_matter = may_evict or not self._only_admission
-        return distinct_nodes(Model(cluster, self._scheduler).snapshot, may_evict=pods_matter, pods_end=False)
+        nodes = distinct_nodes(Model(cluster, self._scheduler).snapshot, may_evict=pods_matter, pods_end=False)
+        return nodes and replace(nodes, after_scan=self._charge, is_sampled=False)
 
-    def _meter(self, deadline: float) -> _Meter:
-        return _Meter(len(self._cluster.nodes), self._budget.node_visits, deadline)
+    def _charge(self) -> None:
+        self._visits += len(self._cluster.nodes)
+        if self._visits > self._budget.node_visits or time.monotonic() > self._deadline:
+            raise _OverBudget
 
-    def _runs(self, nodes: Nodes | None, deadline: float, random_runs: Iterator[_RandomRun]) -> Iterator[Placement]:
+    def _runs(self, nodes: Nodes | None) -> Iterator[Placement]:
         """Alternate between random outcomes and the search of all outcomes, which begins near the usual one."""
-        meter = self._meter(deadline)
-        watched = meter.watching(nodes)
-        listed = every_outcome(self._run, partial(NodeChoices, watched) if watched else Choices)
-        for drawn in random_runs:
-            meter.add(drawn.visits)
-            yield self._with_causes(drawn, nodes)
-            if not drawn.has_ties or (placement := next(listed, None)) is None:
+        listed = every_outcome(self._run, partial(NodeChoices, nodes) if nodes else Choices)
+        while True:
+            drawn = _RandomNodeChoices(replace(nodes, reached=set())) if nodes else _RandomChoices()
+            drawn.chance = self._chance
+            yield self._run(drawn)
+            if not drawn.made or (placement := next(listed, None)) is None:
                 return
             yield placement
-        raise _OverBudget
-
-    def _random_runs(self, nodes: Nodes | None, deadline: float) -> Iterator[_RandomRun]:
-        """End when these runs alone exceed the budget. They depend on no listed run, so a worker can make them."""
-        chance, meter = random.Random(self._seed), self._meter(deadline)
-        with contextlib.suppress(_OverBudget):
-            while True:
-                yield self._random_run(chance, nodes, meter)
-
-    def _with_causes(self, run: _RandomRun, nodes: Nodes | None) -> Placement:
-        """Return the whole placement. A worker's run is repeated here only if somebody asks for a deferred cause."""
-        if run.known_causes is None:
-            return run.placement
-
-        @cache
-        def causes() -> Mapping[str, Reason]:
-            chance = random.Random()
-            chance.setstate(run.chance)
-            return causes_of(self._random_run(chance, nodes, self._meter(math.inf)).placement.pending)
-
-        return replace(run.placement, pending=DeferredCauses(run.known_causes, lambda gang: {gang: causes()[gang]}))
-
-    def _random_run(self, chance: random.Random, nodes: Nodes | None, meter: _Meter) -> _RandomRun:
-        state, visits, watched = chance.getstate(), meter.visits, meter.watching(nodes)
-        choices = _RandomNodeChoices(watched) if watched else _RandomChoices()
-        choices.chance = chance
-        placement = self._run(choices)
-        return _RandomRun(placement=placement, visits=meter.visits - visits, has_ties=bool(choices.made), chance=state)
 
     def _run(self, choices: Choices) -> Placement:
         self._scheduler.choices = choices
