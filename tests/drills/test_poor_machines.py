@@ -138,6 +138,7 @@ def test_two_runs_at_once_in_one_cache_and_one_checkpoint(tmp_path: Path) -> Non
             answer = steady_answer(out)
             # The run that lags behind says that it leaves the other's longer checkpoint alone.
             answer["warnings"] = [warning for warning in answer["warnings"] if "saved is kept" not in warning]
+            answer["diagnostics"] = [note for note in answer["diagnostics"] if "saved is kept" not in note["message"]]
             assert (status, answer) == (0, expected)
             assert all("saved is kept" in warning for warning in err.split("warning:") if warning)
         assert {file.suffix for file in (tmp_path / "cache").iterdir()} == {".o"}
