@@ -11,6 +11,7 @@ quota is *shared*. A `Claim` is what one gang asks for, and it is *short* if the
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
+from typing import Final
 
 from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.claims import Claim, Shape
@@ -20,6 +21,9 @@ from gangproof.analysis.verification.quotas import Quota
 from gangproof.systems.yunikorn.rules import YuniKornRules
 from reference.cluster import ALONE, Application, Resources, SortPolicy, total
 from reference.framework import PolicyRun
+
+_MAX_SHAPES: Final = 300
+"""The count compares each shape of pod with every other, which takes about a second for this many."""
 
 
 def contested_gangs(run: PolicyRun) -> set[str]:
@@ -45,6 +49,7 @@ def contested_gangs(run: PolicyRun) -> set[str]:
 def _claims(room: Room, gangs: Sequence[Application]) -> Iterator[Claim]:
     """Yield the claims with their shared quotas, and without the pods that no order would let a queue place."""
     shared = _shared_quotas(room, gangs)
+    # Only gangs under the same quotas can stand in for each other, since the queue may serve a later one first.
     claimed = Counter[tuple[tuple[Quota, ...], Shape]]()
     for gang in gangs:
         claim = room.claim(gang.name)
@@ -52,9 +57,9 @@ def _claims(room: Room, gangs: Sequence[Application]) -> Iterator[Claim]:
         asks = []
         for shape, count in claim.asks:
             allowed = min((_pods_within(room, quota, shape.request) for quota in private), default=None)
-            pods = count if allowed is None else min(count, allowed - claimed[private, shape])
+            pods = count if allowed is None else min(count, allowed - claimed[claim.quotas, shape])
             if pods > 0 and _has_large_node(room, shape):
-                claimed[private, shape] += pods
+                claimed[claim.quotas, shape] += pods
                 asks.append((shape, pods))
         yield replace(claim, asks=asks, quotas=tuple(quota for quota in claim.quotas if quota in shared))
 
@@ -75,7 +80,7 @@ def _short_of_nodes(room: Room, claims: Sequence[Claim]) -> set[str]:
     for claim in claims:
         for shape, count in claim.asks:
             pods[shape] += count
-    scarce = _scarce_shapes(room, pods)
+    scarce = _scarce_shapes(room, pods) if len(pods) <= _MAX_SHAPES else set(pods)
     return {claim.name for claim in claims if any(shape in scarce for shape, _ in claim.asks)}
 
 

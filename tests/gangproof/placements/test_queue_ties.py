@@ -12,7 +12,7 @@ from gangproof.analysis.profiles.registry import scheduler_of
 from gangproof.placements import queue_ties
 from gangproof.placements.contested_gangs import contested_gangs
 from gangproof.systems.one_run import run_scheduler
-from reference.cluster import QueueTree
+from reference.cluster import Limit, QueueTree, User
 from reference.dynamics.cycle_cache import with_choices
 from reference.framework.choices import every_outcome
 
@@ -95,6 +95,20 @@ def test_a_large_cluster_is_unknown_only_if_its_queues_tie(monkeypatch, sizes, u
 def test_another_order_may_leave_a_gang_pending_although_the_first_starts_all():
     result = gp.schedule(with_queues([4, 3], [gang("a", "a", 4), gang("b", "b", 1, memory=2)]))
     assert (set(result.placement.admitted), set(result.doubts)) == ({"a", "b"}, {"a"})
+
+
+def test_the_limit_of_a_user_counts_a_gang_that_overtakes_an_older_one():
+    older = [gang("old-a", "a", 1), gang("old-b", "b", 1)]
+    urgent = [replace(gang(queue, queue, 1), user=User("bob"), priority=5) for queue in "ab"]
+    cluster = with_queues([16], older + urgent, maximum=ONE_CPU)
+    root = replace(cluster.queues.root, limits=(Limit(users=("bob",), resources=ONE_CPU),))
+    assert set(gp.schedule(replace(cluster, queues=QueueTree(root))).doubts) == {"a", "b", "old-a", "old-b"}
+
+
+def test_with_too_many_shapes_to_count_the_orders_decide(monkeypatch):
+    monkeypatch.setattr("gangproof.placements.contested_gangs._MAX_SHAPES", 0)
+    assert not gp.schedule(cluster_of(8, 4, 4)).doubts
+    assert set(gp.schedule(with_queues([9], [*TEN, gang("huge", "q0", 64)])).doubts) == NAMES
 
 
 @pytest.mark.extended
