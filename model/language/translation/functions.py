@@ -123,8 +123,9 @@ def sum_of(values: Any, /, start: Any = 0) -> Any:
     items = items_of(values)
     expect_no_none_among(items)
     total = contents.total([replace(item, value=_finite_part(item.value)) for item in items])
-    for infinity in dict.fromkeys(infinity for item in items for infinity in infinities_of(item.value)):
-        total = binary(total, "add", choice(contents.contains(items, infinity), infinity, 0))
+    infinite = [item for item in items if infinities_of(item.value)]  # a condition cannot be compared with infinity
+    for infinity in dict.fromkeys(infinity for item in infinite for infinity in infinities_of(item.value)):
+        total = binary(total, "add", choice(contents.contains(infinite, infinity), infinity, 0))
     return total if type(start) is int and start == 0 else binary(start, "add", total)
 
 

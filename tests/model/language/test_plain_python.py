@@ -409,6 +409,7 @@ _COST = "never = float('inf')\ncost = need[a] if free < 3 else never\n"
         "-cost",
         "abs(-cost)",
         "sum([cost, 1])",
+        "sum([cost, free > 1])",
         "sum(never for j in Job if free == 3)",
         "sum((held[j] if held[j] < 2 else never for j in Job), free)",
         "min((held[j] for j in Job if held[j] > 0), default=never) + 1",
