@@ -7,7 +7,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import chdir, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
@@ -129,4 +129,5 @@ def test_a_file_of_the_user_does_not_hide_our_packages(backend: str, library: An
     words = ["sweep", toy, "jobs=1..3", "leak=false,true", "--json", f"--backend={backend}", "--workers=2"]
     # With -P, the folder is not on the path of the sweep itself, as for the installed command.
     process = psutil.Popen([sys.executable, "-P", "-m", "gangproof", *words], stdout=subprocess.PIPE, cwd=tmp_path)
-    assert_as_local(toy, process, process.communicate()[0])
+    with chdir(tmp_path):  # an answer names a file relative to the working directory
+        assert_as_local(toy, process, process.communicate()[0])
