@@ -11,6 +11,7 @@ class Context(z3.Context):  # type: ignore[misc]
     """
 
     def __del__(self) -> None:
-        pointer, self.ctx = self.ctx, None
+        pointer = self.ref()
+        self.ctx = None
         if z3.Z3_del_context is not None:  # modules are emptied when Python exits
             z3.Z3_del_context(pointer)
