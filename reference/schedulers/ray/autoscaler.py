@@ -61,7 +61,8 @@ class Autoscaler:
         self.manager.subscribe(self)
         for each in (CloudInstanceUpdater(provider, edition), self.stopper, self.installer, monitor):
             self.manager.subscribe(each)
-        self.reconciler = Reconciler(self.manager, ResourceDemandScheduler(edition), monitor, edition)
+        self._scheduler = ResourceDemandScheduler(edition)
+        self.reconciler = Reconciler(self.manager, self._scheduler, monitor, edition)
 
     @property
     def instances(self) -> tuple[ManagedInstance, ...]:
@@ -77,6 +78,7 @@ class Autoscaler:
         self.is_running = False
         self.manager.clear()
         self._monitor.clear()
+        self._scheduler.clear()
         self.stopper.errors, self.installer.errors = [], []
 
     def restart(self) -> None:

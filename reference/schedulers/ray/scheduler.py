@@ -49,6 +49,10 @@ class ResourceDemandScheduler:
         """Return the decision at ``now_ms``."""
         return _decide(request, self._edition, self._pending, now_ms)
 
+    def clear(self) -> None:
+        """Forget the idle times, as a new process does."""
+        self._pending = PendingIdle()
+
 
 def schedule(request: SchedulingRequest, edition: Edition = Edition.CURRENT) -> SchedulingReply:
     """Make one decision without history. ``request`` must pass the checks of ``read_problem``."""

@@ -32,3 +32,18 @@ def test_a_restart(edition, steps, launches, worker):
     loops = play(json_field(json.dumps(script), "script"), edition)
     assert [len(each["launches"]) for each in loops] == launches
     assert list(loops[-1]["instances"].values()) == ["RAY_RUNNING", worker]
+
+
+@pytest.mark.parametrize(
+    ("between", "terminations"), [([], ["worker"]), ([CRASH, RESTART], [])], ids=["runs", "restarts"]
+)
+def test_a_restart_forgets_how_long_a_pending_node_was_unneeded(between, terminations):
+    types = {"head": {"resources": {"CPU": 1}, "max": 1}, "A": {"resources": {"CPU": 1}, "max": 5}}
+    steps = [
+        {"op": "cloud_instance", "id": "head", "type": "head", "kind": "HEAD"},
+        {"op": "ray_node", "id": "n0", "cloud_instance": "head", "type": "head", "head": True},
+        {"op": "cloud_instance", "id": "worker", "type": "A", "running": True, "kind": "WORKER"},
+    ]
+    script = {"cluster": {"node_types": types, "pending_idle_timeout_s": 3}, "steps": [*steps, LOOP, *between, LOOP]}
+    loops = play(json_field(json.dumps(script), "script"), Edition.CURRENT)
+    assert loops[-1]["terminations"] == terminations
