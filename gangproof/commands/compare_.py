@@ -128,8 +128,8 @@ def command(
     The best placement is the one that starts the most gangs, highest priority first. For a table of jobs, it starts
     the most GPUs. --objective sets another goal.
 
-    Exit status: 0 answered, 1 a placement breaks a rule, 2 bad input, 3 the input says too little, or the time limit
-    or Ctrl-C ended the search.
+    Exit status: 0 answered, 1 a placement breaks a rule, 2 bad input, 3 it is unknown whether some gang starts, or the
+    time limit or Ctrl-C ended the search.
     """
     if samples is not None:
         options = without_default_limits(options)

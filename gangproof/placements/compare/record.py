@@ -84,12 +84,13 @@ class ComparisonRecord(Compared, AboutCluster):
 
     @property
     def exit_status(self) -> int:
-        """1 for an invalid placement. 3 if an optimum is unproved or in doubt, or a user's policy is left out."""
+        """1 for an invalid placement. 3 if an optimum or a gang's start is unknown, or a user's policy is left out."""
         if self.all_refusals:
             return 1
         if any(group.is_own for group in self.left_out):
             return 3
-        return 0 if not self.doubts and all(policy.standing.proven for policy in self.comparison.policies) else 3
+        is_certain = all(policy.standing.proven and not policy.doubts for policy in self.comparison.policies)
+        return 0 if is_certain else 3
 
     @property
     def resource(self) -> str:

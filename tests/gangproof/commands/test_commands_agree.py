@@ -149,8 +149,10 @@ def test_every_command_gives_a_gang_the_same_start_status(system, seed, has_poli
     path = written(tmp_path / "cluster.json", cluster.objects + cluster.new_job)
     scheduled = gangproof.to_json(gangproof.schedule(path, system=system))
     one_run = said_of_placement(scheduled, scheduled["doubts"])
-    [compared] = gangproof.to_json(gangproof.compare(path, system=system, witness=False, regrets=False))["policies"]
+    comparison = gangproof.compare(path, system=system, witness=False, regrets=False)
+    [compared] = gangproof.to_json(comparison)["policies"]
     assert said_of_placement(compared, compared["doubts"]) == one_run
+    assert "open" not in one_run.values() or comparison.exit_status == 3
 
     report = gangproof.explain_pending(path, system=system, time_limit=SECONDS)
     searched = dict.fromkeys(report.starting, "starts") | {

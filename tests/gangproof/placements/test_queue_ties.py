@@ -43,9 +43,11 @@ def test_schedule_is_unknown_for_the_gangs_that_a_tie_decides(cpus, sizes, uncer
 
 
 @pytest.mark.extended
-def test_compare_names_the_same_gangs():
-    (result,) = gp.compare(cluster_of(4, 4, 4), witness=False).comparison.policies
-    assert set(result.doubts) == {"a", "b"}
+@pytest.mark.parametrize(("cpus", "uncertain", "status"), [(4, {"a", "b"}, 3), (8, set(), 0)])
+def test_compare_is_unknown_for_the_same_gangs(cpus, uncertain, status):
+    report = gp.compare(cluster_of(cpus, 4, 4), witness=False)
+    (result,) = report.comparison.policies
+    assert (set(result.doubts), report.exit_status) == (uncertain, status)
 
 
 def gang(name, queue, cpus, pods=1, memory=1):
