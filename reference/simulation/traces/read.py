@@ -151,7 +151,7 @@ def _read_format(file: str, text: str, cluster: Cluster, steps_per_second: int, 
     if is_sacct(text):
         return read_sacct(file, text, cluster, harmless)
     if is_swf(text):
-        return read_swf(file, text, cluster)
+        return read_swf(file, text, cluster, harmless)
     if is_gavel(text):
         assumed = f"every job is assumed to make {steps_per_second} steps a second, whatever its type"
         found = read_gavel_with(file, text, cluster, steps_per_second)

@@ -3,14 +3,16 @@
 import functools
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Set
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Final
 
 from gangproof.runtime.diagnostic import Diagnostic
-from reference.cluster import Cluster
+from gangproof.runtime.english import counted
+from reference.cluster import MEMORY, Cluster
 from reference.errors import InputError, input_warning, sample
+from reference.manifests.quantity import is_gpu
 from reference.parsing import tables
 from reference.parsing.harmless_columns import OF_SACCT
 from reference.parsing.unread_columns import column_key, foreign_columns
@@ -141,13 +143,8 @@ def read_sacct(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Tr
         found = found.with_doubts([_unapplied_constraints(features.not_applied, file)])
     if partitions.not_applied:
         found = found.with_doubts([_unapplied_partitions(partitions.not_applied, file)])
-    lacking = "memory" if "AllocGRES" in head.columns else "GPUs or memory"
-    if not has_tres:
-        found = found.with_assumption(f"without the column AllocTRES, jobs ask for no {lacking}", file)
-    elif rows.without_tres:
-        found = found.with_assumption(
-            f"{rows.without_tres:,} jobs have an empty AllocTRES, and ask for no {lacking}", file
-        )
+    if rows.without_tres and (unstated := _unstated_resources(head.columns, cluster)):
+        found = found.with_doubts([_unknown_requests(rows.without_tres, unstated, file)])
     if rows.held:
         note = f"{rows.held:,} jobs were held or had a dependency, so they arrive at the time in {_ELIGIBLE}"
         found = found.with_assumption(note, file)
@@ -156,6 +153,25 @@ def read_sacct(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Tr
     found = found.with_doubts([input_warning(text, file) for text in rows.lost_requests(harmless)])
     found = found.with_doubts(columns_beyond_sacct(file, text, harmless))
     return replace(found, workload=Workload(_with_whole_jobs(found.workload.jobs)))
+
+
+def _unstated_resources(columns: Collection[str], cluster: Cluster) -> list[str]:
+    """Return what the nodes limit, although none of the ``columns`` but AllocTRES could say how much a job needs."""
+    limited = {name for node in cluster.nodes for name in node.capacity}
+    unstated = []
+    if any(map(is_gpu, limited)) and "AllocGRES" not in columns and "ReqGRES" not in columns:
+        unstated.append("GPUs")
+    if MEMORY in limited and "ReqMem" not in columns:
+        unstated.append("memory")
+    return unstated
+
+
+def _unknown_requests(jobs: int, resources: Sequence[str], file: str) -> Diagnostic:
+    return input_warning(
+        f"the log has no AllocTRES for {counted(jobs, 'job')}, and unknown requests for {' and '.join(resources)} "
+        "count as 0; export the column AllocTRES too, or give nodes that have only CPUs",
+        file,
+    )
 
 
 def _unapplied_constraints(expressions: Set[str], file: str) -> Diagnostic:

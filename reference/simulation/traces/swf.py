@@ -2,17 +2,22 @@
 
 import functools
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Set
 from typing import Final
 
+from gangproof.runtime.diagnostic import Diagnostic
+from gangproof.runtime.english import counted
 from reference.cluster import VCORE, Cluster, Resources, TaskGroup
+from reference.errors import input_warning
 from reference.parsing import tables
+from reference.parsing.unread_columns import column_key
 from reference.simulation.traces.rows import Submission, Trace, convert
 from reference.simulation.traces.values import NoJob, Unreadable, count, estimate, thousandths
 
 _FIELDS: Final = 18
 _JOB, _SUBMIT_TIME, _RUN_TIME, _ALLOCATED, _REQUESTED, _REQUESTED_TIME, _STATUS = 0, 1, 3, 4, 7, 8, 10
 _PRECEDING_JOB: Final = 16
+_PRECEDING_JOB_NAME: Final = "PrecedingJob"
 _PARTIAL: Final = ("2", "3", "4")
 """The statuses of the parts of a job that was swapped out. A line with another status may summarise them."""
 _RECORD: Final = re.compile(rf"^[ \t]*(-?[0-9.]+[ \t]+){{{_FIELDS - 1}}}-?[0-9.]+([ \t]|$)", re.MULTILINE)
@@ -37,7 +42,7 @@ def processors_of(text: str) -> int | None:
     return None
 
 
-def read_swf(file: str, text: str, cluster: Cluster) -> Trace:
+def read_swf(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Trace:
     """Return the jobs in file order. Raises InputError if there is none."""
     parts: dict[str, list[list[str]]] = {}
     summarised: set[str] = set()
@@ -64,10 +69,17 @@ def read_swf(file: str, text: str, cluster: Cluster) -> Trace:
     found = convert(file, ((number, cells) for number, cells in swf_lines(text) if cells), read, cluster)
     if has_more_fields:
         found = found.with_warning(f"ignoring the fields after the first {_FIELDS}", file)
-    if dependent:
-        note = f"ignoring the field Preceding Job: {dependent:,} jobs do not wait for the end of another"
-        found = found.with_assumption(note, file)
+    if dependent and column_key(_PRECEDING_JOB_NAME) not in harmless:
+        found = found.with_doubts([_lost_dependencies(dependent, file)])
     return found
+
+
+def _lost_dependencies(jobs: int, file: str) -> Diagnostic:
+    return input_warning(
+        f"the field Preceding Job is not read, so {counted(jobs, 'job')} may start too early; "
+        f"to accept that, pass --column ignore={_PRECEDING_JOB_NAME}",
+        file,
+    )
 
 
 def _job(parts: list[list[str]]) -> Submission:

@@ -145,13 +145,36 @@ def test_a_held_job_arrives_when_it_becomes_eligible(columns, arrival):
     assert {job.name: job.arrival for job in jobs} == {"1": 0, "2": arrival, "3": 0}
 
 
-@pytest.mark.parametrize(("column", "cell"), [("ReqGRES", "gpu:4"), ("ReqMem", "64Gn"), ("Reservation", "course")])
-def test_a_request_that_is_not_read_makes_a_replay_unknown(tmp_path, column, cell):
+@pytest.mark.parametrize(
+    ("column", "cell", "nodes"),
+    [("ReqGRES", "gpu:4", NODES), ("ReqMem", "64Gn", "1:cpu=16,memory=64Gi"), ("Reservation", "course", "1:cpu=16")],
+)
+def test_a_request_that_is_not_read_makes_a_replay_unknown(tmp_path, column, cell, nodes):
     (file := tmp_path / "sacct.txt").write_text(
         f"JobID|Submit|Start|End|NCPUS|{column}\n1|{NINE}|{NINE}|{TEN}|2|{cell}\n"
     )
-    assert gp.simulate_cluster(file, nodes=NODES).exit_status == 3
-    assert gp.simulate_cluster(file, nodes=NODES, columns={"ignore": column}).exit_status == 0
+    assert gp.simulate_cluster(file, nodes=nodes).exit_status == 3
+    assert gp.simulate_cluster(file, nodes=nodes, columns={"ignore": column}).exit_status == 0
+
+
+@pytest.mark.parametrize(
+    ("column", "cell", "nodes", "status"),
+    [
+        ("User", "ann", "1:cpu=16", 0),
+        ("User", "ann", "1:cpu=16,gpu=4", 3),
+        ("User", "ann", "1:cpu=16,memory=64Gi", 3),
+        ("AllocTRES", "", "1:cpu=16,gpu=4", 3),
+        ("AllocTRES", "cpu=2,node=1", "1:cpu=16,gpu=4,memory=64Gi", 0),
+        ("AllocGRES", "", "1:cpu=16,gpu=4", 0),
+        ("AllocGRES", "gpu:1", "1:cpu=16,gpu=4,memory=64Gi", 3),
+    ],
+)
+def test_a_log_must_state_requests_for_what_the_nodes_limit(tmp_path, column, cell, nodes, status):
+    (file := tmp_path / "sacct.txt").write_text(
+        f"JobID|Submit|Start|End|NCPUS|{column}\n1|{NINE}|{NINE}|{TEN}|2|{cell}\n"
+    )
+    assert gp.simulate_cluster(file, nodes=nodes).exit_status == status
+    assert gp.schedule(file, nodes=nodes).exit_status == status
 
 
 @pytest.mark.parametrize(
@@ -181,8 +204,15 @@ def test_a_comparison_over_time_is_unknown_if_any_policy_follows_priorities(tmp_
     assert gp.compare_over_time(file, ["easy", "volcano"], nodes="1:cpu=16").exit_status == 3
 
 
-def swf(job, submit, run, status, more=""):
-    return f"{job} {submit} 0 {run} 4 -1 -1 4 -1 -1 {status} 1 1 -1 1 -1 -1 -1{more}\n"
+def swf(job, submit, run, status, more="", preceding=-1):
+    return f"{job} {submit} 0 {run} 4 -1 -1 4 -1 -1 {status} 1 1 -1 1 -1 {preceding} -1{more}\n"
+
+
+@pytest.mark.parametrize(("preceding", "status"), [(-1, 0), (0, 0), (1, 3)])
+def test_a_replay_is_unknown_if_an_swf_job_waits_for_another(tmp_path, preceding, status):
+    (file := tmp_path / "log.swf").write_text(swf(1, 0, 100, 1) + swf(2, 5, 7, 1, preceding=preceding))
+    assert gp.simulate_cluster(file, nodes="1:cpu=16").exit_status == status
+    assert gp.simulate_cluster(file, nodes="1:cpu=16", columns={"ignore": "PrecedingJob"}).exit_status == 0
 
 
 @pytest.mark.parametrize("summary", ["", swf(1, 0, 1000, 1)])
