@@ -128,8 +128,9 @@ def command(
     The best placement is the one that starts the most gangs, highest priority first. For a table of jobs, it starts
     the most GPUs. --objective sets another goal.
 
-    Exit status: 0 answered, 1 a placement breaks a rule, 2 bad input, 3 it is unknown whether some gang starts, or the
-    time limit or Ctrl-C ended the search.
+    Exit status: 0 answered, 1 a placement breaks a rule, 2 bad input, 3 a part of the answer is unknown. That happens
+    if the input says too little, the real scheduler may differ from its model, your own policy is left out, or the time
+    limit or Ctrl-C ended the search.
     """
     if samples is not None:
         options = without_default_limits(options)

@@ -12,6 +12,7 @@ from gangproof.placements.compare.answer.losses import nothing_placed_hint
 from gangproof.placements.compare.answer.notes import caveat_paragraphs
 from gangproof.placements.rankings.advice import advised, does_harm, shown_policies, subject_of
 from gangproof.placements.rankings.record import RankedPolicy, RankingRecord
+from gangproof.placements.real_scheduler import doubt_sentences
 from gangproof.placements.wording.amounts import resource_noun
 from gangproof.placements.wording.placement import (
     VALIDATION_KEY,
@@ -57,10 +58,7 @@ def _plot(ranking: RankingRecord) -> str:
 
 def _sentences(ranking: RankingRecord) -> Iterator[str]:
     """Yield any doubt about the model, the loss of the subject and what does better, and the other limits."""
-    if causes := list(dict.fromkeys(cause.removesuffix(".") for cause in ranking.doubts.values())):
-        more = f" (and {counted(len(causes) - 1, 'more reason')})" if causes[1:] else ""
-        yield one_line(f"What {ranking.subject} really does is unknown: {causes[0]}{more}.")
-        yield "The figures and the advice below come from gangproof's model, and may not apply to your cluster."
+    yield from doubt_sentences(ranking.subject, ranking.doubts)
     if ranked := [policy for policy in ranking.policies if policy.rank]:
         yield from _losses(ranking, ranked)
     for policy in ranking.policies:

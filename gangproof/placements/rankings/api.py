@@ -9,15 +9,13 @@ from fractions import Fraction
 from pathlib import Path
 
 from gangproof.analysis.input_doubts import doubts_over_time
-from gangproof.analysis.profiles.registry import default_policy, scheduler_of
-from gangproof.analysis.start_status import doubts_of, statuses_in_run
+from gangproof.analysis.profiles.registry import default_policy
 from gangproof.inputs.job_table import policy_for, with_table
 from gangproof.inputs.kinds import Nodes, Table
 from gangproof.inputs.loading import Input, reading
 from gangproof.inputs.setups import Setups
 from gangproof.inputs.simulation_input import input_files
 from gangproof.placements.compare.chosen import chosen_policies
-from gangproof.placements.compare.contenders import Row
 from gangproof.placements.policy_grid import PolicyWithOptions
 from gangproof.placements.rankings.lineup import line_up
 from gangproof.placements.rankings.record import Ending, RankedPolicy, SampleLoss
@@ -26,10 +24,10 @@ from gangproof.placements.rankings.rounds import played_rounds
 from gangproof.placements.rankings.sampling import NO_TIME_LIMIT, Sampler, Stopped
 from gangproof.placements.rankings.scoring import Disqualified, Scorer
 from gangproof.placements.rankings.worst_inputs import search_worst, worst_files, write_worst
+from gangproof.placements.real_scheduler import scheduler_doubts
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.files import OutputKind, check_outputs, make_directory, write_text
 from gangproof.runtime.progress import Status, shows_progress
-from gangproof.systems.one_run import run_scheduler
 from reference.cluster import Caveat, Effect, Placement
 from reference.parsing.pipes import pipes_read_once
 from solver_placement.comparison.scarce_resource import checked_resource, scarce_resource
@@ -123,7 +121,7 @@ def rank(
         check_outputs((plot, OutputKind.PLOT))
         check_outputs(*((file, OutputKind.FOUND_INPUT) for file in files.values()), taken=input_files(source))
         scorers = {row.label: Scorer(row, sampler) for row in lineup.rows}
-        doubts = _doubts(lineup.rows)
+        doubts = scheduler_doubts(lineup.rows)
         report = progress or (lambda *_: None)
         rounds, ended_by = _play(sampler, scorers, samples, steps, seed, report, keeps_worst=bool(files))
     unranked = [
@@ -169,15 +167,6 @@ def rank(
 
         write_text(plot, dot_plot(ranking), OutputKind.PLOT)
     return ranking
-
-
-def _doubts(rows: Sequence[Row]) -> dict[str, str]:
-    """Return the doubts of `compare` about the emptied cluster. Only a cluster's own scheduler is a prediction."""
-    for row in rows:
-        if row.cluster.system and row.policy == default_policy(row.cluster):
-            run = run_scheduler(row.cluster, row.policy, row.options)
-            return doubts_of(statuses_in_run(row.cluster, run, scheduler_of(row.policy, row.options)))
-    return {}
 
 
 def _play(

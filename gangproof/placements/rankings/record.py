@@ -120,10 +120,10 @@ class RankingRecord(AboutCluster):
 
     @property
     def exit_status(self) -> int:
-        """1 if a policy fails. 3 if the run has ended early, the input is in doubt, or a user's policy is left out."""
+        """1 if a policy fails. 3 if the run has ended early, there are ``doubts``, or a user's policy is left out."""
         if any(policy.failure for policy in self.policies):
             return 1
-        return 3 if self.ended_by or self.input_doubts or any(group.is_own for group in self.left_out) else 0
+        return 3 if self.ended_by or self.doubts or any(group.is_own for group in self.left_out) else 0
 
     @property
     def input_doubts(self) -> dict[str, str]:

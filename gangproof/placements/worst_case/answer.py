@@ -9,6 +9,7 @@ from gangproof.output.json_views import DIAGNOSTICS, At, View
 from gangproof.output.text import percent
 from gangproof.placements.compare.answer.regrets import weight_text
 from gangproof.placements.json import native_cluster
+from gangproof.placements.real_scheduler import doubt_sentences
 from gangproof.placements.wording.amounts import amount_text, resource_noun
 from gangproof.placements.wording.nodes import folded_nodes, node_figure
 from gangproof.placements.wording.placement import VALIDATION_KEY, caveat_list, unknown_text, validation_line
@@ -19,8 +20,9 @@ from gangproof.runtime.english import counted
 def worst_case_document(result: WorstCaseRecord) -> Iterator[Block]:
     """Yield the losses, the gangs of each shape, and both placements."""
     placements = {result.policy: result.placement, "optimal": result.planted}
-    if result.doubts:
-        yield Headline(unknown_text(result.doubts).rstrip())
+    if result.input_doubts:
+        yield Headline(unknown_text(result.input_doubts).rstrip())
+    yield from doubt_sentences(result.policy, result.scheduler_doubts)
     yield from _sentences(result)
     yield Table(("copies of", "gangs", "left pending"), _shape_rows(result))
     yield node_figure(result.cluster, placements)

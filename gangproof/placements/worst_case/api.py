@@ -19,6 +19,7 @@ from gangproof.placements.compare.contenders import rows_of
 from gangproof.placements.compare.tie_outcomes import draws_ties
 from gangproof.placements.place.api import objectives_of
 from gangproof.placements.policy_grid import PolicyWithOptions
+from gangproof.placements.real_scheduler import scheduler_doubts
 from gangproof.placements.worst_case.answer import WORST_CASE, worst_case_document
 from gangproof.placements.worst_case.record import WorstCaseRecord
 from gangproof.runtime.arguments import StrPath, with_checked_limits
@@ -159,5 +160,6 @@ def worst_case(
         caveats=caveats,
         warnings=own.warnings_with(caveats),
         tie_seed=tie_seed,
+        scheduler_doubts=scheduler_doubts([replace(row, cluster=found.cluster, options=own_options)]),
         resource=resource,
     )

@@ -1,5 +1,6 @@
 """The data of `WorstCase`. Its answer reads only this, so the two do not import each other."""
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from fractions import Fraction
 
@@ -35,15 +36,22 @@ class WorstCaseRecord(AboutCluster):
     """Under the objective ``amount``, the losses and ``weight`` are amounts of this resource, in base units."""
     tie_seed: int | None = None
     """The policy's option that repeats the loss. None if ties by name lose as much."""
+    scheduler_doubts: Mapping[str, str] = field(default_factory=dict)
+    """By gang of the worst workload, why the cluster's real scheduler may decide otherwise than its model."""
 
     @property
     def doubts(self) -> dict[str, str]:
+        """The doubts about the input, and those about the real scheduler."""
+        return {**self.input_doubts, **self.scheduler_doubts}
+
+    @property
+    def input_doubts(self) -> dict[str, str]:
         """The jobs or parts of the input that we could not read in full, each with the reason."""
         return doubts_over_time(self.caveats)
 
     @property
     def exit_status(self) -> int:
-        """3 if the input is in doubt."""
+        """3 if there are ``doubts``."""
         return 3 if self.doubts else 0
 
     @property

@@ -187,3 +187,5 @@ def test_a_ranking_leads_with_the_doubts_of_a_comparison(tmp_path, plugin, is_in
     ranking = gangproof.rank(file, "volcano", samples=1)
     assert ranking.doubts == gangproof.compare(file, witness=False).comparison.policies[0].doubts
     assert (plugin in " ".join(printed(ranking).split("\n\n")[0].split())) is is_in_doubt
+    results = (ranking, gangproof.compare(file, witness=False), gangproof.worst_case(file, steps=2))
+    assert {result.exit_status for result in results} == {3 if is_in_doubt else 0}
