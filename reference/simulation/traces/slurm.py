@@ -3,7 +3,7 @@
 import functools
 import re
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence, Set
+from collections.abc import Iterable, Iterator, Mapping, Set
 from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Final
@@ -11,6 +11,7 @@ from typing import Final
 from gangproof.runtime.diagnostic import Diagnostic
 from gangproof.runtime.english import counted
 from reference.cluster import MEMORY, Cluster
+from reference.cluster.unstated import is_unstated
 from reference.errors import InputError, input_warning, sample
 from reference.manifests.quantity import is_gpu
 from reference.parsing import tables
@@ -49,6 +50,8 @@ _IN_TRES: Final = {
     "gpu_model": Column("the types of GPUs"),
 }
 _TRES: Final = ("AllocTRES", "ReqTRES")
+_GPU_TRES: Final = "gres/gpu"
+_MEMORY_TRES: Final = "mem"
 _CONSTRAINTS: Final = "Constraints"
 _PARTITION: Final = "Partition"
 _ELIGIBLE: Final = "Eligible"
@@ -143,8 +146,8 @@ def read_sacct(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Tr
         found = found.with_doubts([_unapplied_constraints(features.not_applied, file)])
     if partitions.not_applied:
         found = found.with_doubts([_unapplied_partitions(partitions.not_applied, file)])
-    if rows.without_tres and (unstated := _unstated_resources(head.columns, cluster)):
-        found = found.with_doubts([_unknown_requests(rows.without_tres, unstated, file)])
+    unstated = rows.unstated_requests(_limited_tres(cluster), harmless)
+    found = found.with_doubts([input_warning(text, file) for text in unstated])
     if rows.held:
         note = f"{rows.held:,} jobs were held or had a dependency, so they arrive at the time in {_ELIGIBLE}"
         found = found.with_assumption(note, file)
@@ -155,23 +158,15 @@ def read_sacct(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Tr
     return replace(found, workload=Workload(_with_whole_jobs(found.workload.jobs)))
 
 
-def _unstated_resources(columns: Collection[str], cluster: Cluster) -> list[str]:
-    """Return what the nodes limit, although none of the ``columns`` but AllocTRES could say how much a job needs."""
-    limited = {name for node in cluster.nodes for name in node.capacity}
-    unstated = []
-    if any(map(is_gpu, limited)) and "AllocGRES" not in columns and "ReqGRES" not in columns:
-        unstated.append("GPUs")
-    if MEMORY in limited and "ReqMem" not in columns:
-        unstated.append("memory")
-    return unstated
-
-
-def _unknown_requests(jobs: int, resources: Sequence[str], file: str) -> Diagnostic:
-    return input_warning(
-        f"the log has no AllocTRES for {counted(jobs, 'job')}, and unknown requests for {' and '.join(resources)} "
-        "count as 0; export the column AllocTRES too, or give nodes that have only CPUs",
-        file,
-    )
+def _limited_tres(cluster: Cluster) -> set[str]:
+    """Return which of GPUs and memory some node limits, by their names in Slurm."""
+    limited = {
+        name
+        for node in cluster.nodes
+        for name, capacity in node.capacity.items()
+        if capacity and not is_unstated(node, name)
+    }
+    return {_GPU_TRES if is_gpu(name) else _MEMORY_TRES for name in limited if is_gpu(name) or name == MEMORY}
 
 
 def _unapplied_constraints(expressions: Set[str], file: str) -> Diagnostic:
@@ -197,7 +192,12 @@ class _Rows:
         self.columns = columns
         self._keeps_holds = keeps_holds
         self.held = 0
-        self.without_tres = 0
+        self._unstated: Counter[str] = Counter()
+        """For GPUs and memory, the number of jobs whose row does not say how much they need."""
+        self._only_tres = 0
+        """The number of jobs whose GPUs could only be in TRES."""
+        self._tres_has_gpus = False
+        """Slurm records GPUs in TRES only if the site has asked for that. One job with a GPU shows that it has."""
         self._seen: set[object] = set()
         self._ignored: Counter[str] = Counter()
         self._ranks: dict[str, set[str]] = {column: set() for column in _RANKS}
@@ -219,10 +219,22 @@ class _Rows:
         if self._keeps_holds and eligible[:1].isdigit() and eligible > row["Submit"]:
             row["Submit"] = eligible  # no scheduler may start the job before that
             self.held += 1
-        self.without_tres += not any(map(row.get, _TRES))
+        self._count_unstated(row, request)
         self._ignored.update(column for column in _IGNORED if column in row and _matters(column, row, request))
         for column in self._ranks.keys() & row.keys():
             self._ranks[column].add(row[column])
+
+    def _count_unstated(self, row: Row, request: Mapping[str, str]) -> None:
+        tres = "".join(row.get(column, "") for column in _TRES)
+        self._tres_has_gpus |= _GPU_TRES in tres.lower()
+        if "AllocGRES" not in row and "ReqGRES" not in row:  # there, an empty cell means no GPUs
+            if tres:
+                self._only_tres += 1
+            else:
+                self._unstated[_GPU_TRES] += 1
+        has_other_doubt = "ReqMem" in row and _matters("ReqMem", row, request)
+        if not tres and not has_other_doubt:
+            self._unstated[_MEMORY_TRES] += 1
 
     def _request(self, row: Row) -> dict[str, str]:
         if column := next((column for column in _TRES if row.get(column)), ""):
@@ -249,6 +261,21 @@ class _Rows:
             if (jobs := self._ignored[column]) and column_key(column) not in harmless:
                 advice = f"{_REQUESTS[column]}, or pass --column ignore={column}"
                 yield f"the column {column} is not read, so {jobs:,} jobs {_IGNORED[column]}; {advice}"
+
+    def unstated_requests(self, limited: Set[str], harmless: Set[str]) -> Iterator[str]:
+        """Yield a warning on each ``limited`` resource of which some job may need more than its row shows."""
+        jobs = self._unstated.copy()
+        if not self._tres_has_gpus:
+            jobs[_GPU_TRES] += self._only_tres
+        for name, noun, cause in (
+            (_GPU_TRES, "GPUs", "AllocTRES has GPUs only if the site's AccountingStorageTRES lists gres/gpu"),
+            (_MEMORY_TRES, "memory", "the column AllocTRES is missing or empty"),
+        ):
+            if jobs[name] and name in limited and column_key(name) not in harmless:
+                yield (
+                    f"the log does not show the {noun} of {counted(jobs[name], 'job')} ({cause}); "
+                    f"to replay them without {noun}, pass --column ignore={name}"
+                )
 
     def lost_decisions(self, harmless: Set[str]) -> Iterator[tuple[str, str]]:
         """Yield the subject and the text of a caveat on suspensions and priorities, unless they are ``harmless``."""
@@ -279,7 +306,7 @@ def _matters(column: str, row: Row, request: Mapping[str, str]) -> bool:
     if column == "ReqMem":
         return "total_memory" not in request and bool(re.search("[1-9]", cell))
     if column == "ReqGRES":
-        return request.get("total_gpus", "0") == "0" and "gpu" in cell.lower()
+        return request.get("total_gpus", "0") == "0" and bool(_GPU_GRES.search(cell.lower()))
     return bool(cell.strip("0:")) and cell != "(null)"
 
 

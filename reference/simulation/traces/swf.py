@@ -18,6 +18,8 @@ _FIELDS: Final = 18
 _JOB, _SUBMIT_TIME, _RUN_TIME, _ALLOCATED, _REQUESTED, _REQUESTED_TIME, _STATUS = 0, 1, 3, 4, 7, 8, 10
 _PRECEDING_JOB: Final = 16
 _PRECEDING_JOB_NAME: Final = "PrecedingJob"
+_JOB_NUMBER: Final = re.compile("0*[1-9]")
+"""Matches a positive number. A job without a preceding one has -1 or 0."""
 _PARTIAL: Final = ("2", "3", "4")
 """The statuses of the parts of a job that was swapped out. A line with another status may summarise them."""
 _RECORD: Final = re.compile(rf"^[ \t]*(-?[0-9.]+[ \t]+){{{_FIELDS - 1}}}-?[0-9.]+([ \t]|$)", re.MULTILINE)
@@ -47,7 +49,7 @@ def read_swf(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Trac
     parts: dict[str, list[list[str]]] = {}
     summarised: set[str] = set()
     has_more_fields = False
-    dependent = 0
+    dependent: set[str] = set()
     for _, cells in swf_lines(text):
         if len(cells) >= _FIELDS:
             if cells[_STATUS] in _PARTIAL:
@@ -55,7 +57,8 @@ def read_swf(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Trac
             else:
                 summarised.add(cells[_JOB])
             has_more_fields |= len(cells) > _FIELDS
-            dependent += cells[_PRECEDING_JOB].isdigit() and cells[_PRECEDING_JOB] != "0"
+            if _JOB_NUMBER.match(cells[_PRECEDING_JOB]):
+                dependent.add(cells[_JOB])
 
     def read(cells: list[str]) -> Submission:
         if len(cells) < _FIELDS:
@@ -69,8 +72,9 @@ def read_swf(file: str, text: str, cluster: Cluster, harmless: Set[str]) -> Trac
     found = convert(file, ((number, cells) for number, cells in swf_lines(text) if cells), read, cluster)
     if has_more_fields:
         found = found.with_warning(f"ignoring the fields after the first {_FIELDS}", file)
-    if dependent and column_key(_PRECEDING_JOB_NAME) not in harmless:
-        found = found.with_doubts([_lost_dependencies(dependent, file)])
+    replayed = sum(job.name in dependent for job in found.workload.jobs)
+    if replayed and column_key(_PRECEDING_JOB_NAME) not in harmless:
+        found = found.with_doubts([_lost_dependencies(replayed, file)])
     return found
 
 

@@ -1,10 +1,13 @@
 """Slurm's accounting and SWF as sites really export them. All rows are made up."""
 
+from dataclasses import replace
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 import gangproof as gp
+from reference.cluster.unstated import AMPLE
 from reference.errors import InputError
 from reference.parsing.tables import Header
 from reference.simulation.traces.machine import cluster_of
@@ -92,9 +95,9 @@ def test_times_may_be_seconds_since_1970():
     [("Eligible", NINE, TEN), ("Constraints", "", "intel"), ("Suspended", "00:00:00", "00:10:00"), ("QOS", "a", "b")],
 )
 def test_an_ignored_column_is_named_if_it_would_change_the_result(column, harmless, harmful):
-    first = 1, f"{harmless}|cpu=1"
-    assert not sacct(f"{column}|AllocTRES", first, (2, f"{harmless}|cpu=1")).warnings
-    (warning,) = sacct(f"{column}|AllocTRES", first, (2, f"{harmful}|cpu=1")).warnings
+    first = 1, f"{harmless}|cpu=1,gres/gpu=1"
+    assert not sacct(f"{column}|AllocTRES", first, (2, f"{harmless}|cpu=1,gres/gpu=1")).warnings
+    (warning,) = sacct(f"{column}|AllocTRES", first, (2, f"{harmful}|cpu=1,gres/gpu=1")).warnings
     assert column in warning.message
 
 
@@ -147,7 +150,12 @@ def test_a_held_job_arrives_when_it_becomes_eligible(columns, arrival):
 
 @pytest.mark.parametrize(
     ("column", "cell", "nodes"),
-    [("ReqGRES", "gpu:4", NODES), ("ReqMem", "64Gn", "1:cpu=16,memory=64Gi"), ("Reservation", "course", "1:cpu=16")],
+    [
+        ("ReqGRES", "gpu:4", NODES),
+        ("ReqGRES", "7696487:4", NODES),
+        ("ReqMem", "64Gn", "1:cpu=16,memory=64Gi"),
+        ("Reservation", "course", "1:cpu=16"),
+    ],
 )
 def test_a_request_that_is_not_read_makes_a_replay_unknown(tmp_path, column, cell, nodes):
     (file := tmp_path / "sacct.txt").write_text(
@@ -158,23 +166,37 @@ def test_a_request_that_is_not_read_makes_a_replay_unknown(tmp_path, column, cel
 
 
 @pytest.mark.parametrize(
-    ("column", "cell", "nodes", "status"),
+    ("column", "cells", "resources", "unknown"),
     [
-        ("User", "ann", "1:cpu=16", 0),
-        ("User", "ann", "1:cpu=16,gpu=4", 3),
-        ("User", "ann", "1:cpu=16,memory=64Gi", 3),
-        ("AllocTRES", "", "1:cpu=16,gpu=4", 3),
-        ("AllocTRES", "cpu=2,node=1", "1:cpu=16,gpu=4,memory=64Gi", 0),
-        ("AllocGRES", "", "1:cpu=16,gpu=4", 0),
-        ("AllocGRES", "gpu:1", "1:cpu=16,gpu=4,memory=64Gi", 3),
+        ("User", ["ann"], "cpu=16", ""),
+        ("User", ["ann"], "cpu=16,gpu=0", ""),
+        ("User", ["ann"], "cpu=16,gpu=4", "gres/gpu"),
+        ("User", ["ann"], "cpu=16,memory=64Gi", "mem"),
+        ("AllocTRES", ["cpu=2,node=1"], "cpu=16,memory=64Gi", ""),
+        ("AllocTRES", ["cpu=2,node=1"], "cpu=16,gpu=4", "gres/gpu"),  # by default, Slurm does not record GPUs
+        ("AllocTRES", ["cpu=2,node=1", "cpu=2,node=1,gres/gpu=1"], "cpu=16,gpu=4", ""),
+        ("AllocTRES", ["", "cpu=2,node=1,gres/gpu=1"], "cpu=16,gpu=4", "gres/gpu"),
+        ("AllocGRES", [""], "cpu=16,gpu=4", ""),
+        ("AllocGRES", ["gpu:1"], "cpu=16,gpu=4,memory=64Gi", "mem"),
+        ("ReqMem", ["0n"], "cpu=16,memory=64Gi", "mem"),  # all memory of the node
+        ("ReqMem", [""], "cpu=16,memory=64Gi", "mem"),
     ],
 )
-def test_a_log_must_state_requests_for_what_the_nodes_limit(tmp_path, column, cell, nodes, status):
-    (file := tmp_path / "sacct.txt").write_text(
-        f"JobID|Submit|Start|End|NCPUS|{column}\n1|{NINE}|{NINE}|{TEN}|2|{cell}\n"
-    )
-    assert gp.simulate_cluster(file, nodes=nodes).exit_status == status
-    assert gp.schedule(file, nodes=nodes).exit_status == status
+def test_a_log_must_state_requests_for_what_the_nodes_limit(tmp_path, column, cells, resources, unknown):
+    rows = "".join(f"{job}|{NINE}|{NINE}|{TEN}|2|{cell}\n" for job, cell in enumerate(cells, 1))
+    (file := tmp_path / "sacct.txt").write_text(f"JobID|Submit|Start|End|NCPUS|{column}\n{rows}")
+    for command in (gp.simulate_cluster, gp.schedule):
+        assert command(file, nodes=f"1:{resources}").exit_status == (3 if unknown else 0)
+        if unknown:
+            assert command(file, nodes=f"1:{resources}", columns={"ignore": unknown}).exit_status == 0
+
+
+def test_memory_that_stands_for_no_limit_needs_no_request():
+    cluster = cluster_of(["1:cpu=16"])
+    (node,) = cluster.nodes
+    cluster = replace(cluster, nodes=(replace(node, capacity=gp.Resources(AMPLE)),))
+    text = f"JobID|Submit|Start|End|NCPUS\n1|{NINE}|{NINE}|{TEN}|2\n"
+    assert not parse_trace("trace", text, cluster, 10, None, {}).caveats
 
 
 @pytest.mark.parametrize(
@@ -208,9 +230,9 @@ def swf(job, submit, run, status, more="", preceding=-1):
     return f"{job} {submit} 0 {run} 4 -1 -1 4 -1 -1 {status} 1 1 -1 1 -1 {preceding} -1{more}\n"
 
 
-@pytest.mark.parametrize(("preceding", "status"), [(-1, 0), (0, 0), (1, 3)])
-def test_a_replay_is_unknown_if_an_swf_job_waits_for_another(tmp_path, preceding, status):
-    (file := tmp_path / "log.swf").write_text(swf(1, 0, 100, 1) + swf(2, 5, 7, 1, preceding=preceding))
+@pytest.mark.parametrize(("preceding", "seconds", "status"), [(-1, 7, 0), (0, 7, 0), (1, 7, 3), (1.0, 7, 3), (1, 0, 0)])
+def test_a_replay_is_unknown_if_an_swf_job_waits_for_another(tmp_path, preceding, seconds, status):
+    (file := tmp_path / "log.swf").write_text(swf(1, 0, 100, 1) + swf(2, 5, seconds, 1, preceding=preceding))
     assert gp.simulate_cluster(file, nodes="1:cpu=16").exit_status == status
     assert gp.simulate_cluster(file, nodes="1:cpu=16", columns={"ignore": "PrecedingJob"}).exit_status == 0
 
