@@ -18,6 +18,11 @@ def capitalised(text: str) -> str:
     return text[:1].upper() + text[1:]
 
 
+def with_period(text: str) -> str:
+    """End a sentence. One that quotes a cluster's message or a user's policy may have its period already."""
+    return text if text.endswith(".") else f"{text}."
+
+
 def wrap(text: str, width: int, indent: str = "") -> list[str]:
     """Return the lines of ``text``, all but the first with ``indent``. A name or an option is never broken."""
     return textwrap.wrap(text, width, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)

@@ -19,8 +19,7 @@ from gangproof.placements.wording.placement import (
     started_text,
     validation_line,
 )
-from gangproof.placements.wording.reasons import with_period
-from gangproof.runtime.english import counted
+from gangproof.runtime.english import counted, with_period
 from reference.errors import one_line, series
 from solver_placement.answer import Phase, Status
 from solver_placement.objectives.amount import AMOUNT, without_resource

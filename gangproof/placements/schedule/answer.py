@@ -20,8 +20,7 @@ from gangproof.placements.wording.placement import (
     started_text,
     validation_line,
 )
-from gangproof.placements.wording.reasons import with_period
-from gangproof.runtime.english import counted
+from gangproof.runtime.english import counted, with_period
 from reference.cluster import Reason, ReasonCode, total
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics.scheduler import TimerKind

@@ -1,6 +1,6 @@
 """The reason of a pending gang as sentences."""
 
-from gangproof.runtime.english import capitalised
+from gangproof.runtime.english import capitalised, with_period
 from reference.cluster import Reason, ReasonCode
 
 
@@ -38,11 +38,6 @@ def in_cell(reason: str) -> str:
     if not typed.clauses[1:]:
         return str(typed)
     return _sentences("It " if typed.has_gang_subject else "", typed)
-
-
-def with_period(text: str) -> str:
-    """End a sentence. One that quotes a cluster's message or a user's policy may have its period already."""
-    return text if text.endswith(".") else f"{text}."
 
 
 def _sentences(opening: str, reason: Reason) -> str:

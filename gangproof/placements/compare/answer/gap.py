@@ -8,8 +8,7 @@ from gangproof.output.text import percent
 from gangproof.placements.compare.answer.losses import loss_clause
 from gangproof.placements.compare.answer.regrets import phase_noun
 from gangproof.placements.wording.amounts import amount_text
-from gangproof.placements.wording.reasons import with_period
-from gangproof.runtime.english import counted
+from gangproof.runtime.english import counted, with_period
 from reference.cluster import VCORE, Resources
 from reference.errors import series
 from reference.manifests.quantity import is_gpu
