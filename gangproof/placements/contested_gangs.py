@@ -19,7 +19,7 @@ from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.node_supply import slots_in
 from gangproof.analysis.verification.quotas import Quota
 from gangproof.systems.yunikorn.rules import YuniKornRules
-from reference.cluster import ALONE, Application, Resources, SortPolicy, total
+from reference.cluster import ALONE, Application, Cluster, Resources, SortPolicy, total
 from reference.framework import PolicyRun
 
 _MAX_SHAPES: Final = 300
@@ -27,16 +27,17 @@ _MAX_SHAPES: Final = 300
 
 
 def contested_gangs(run: PolicyRun) -> set[str]:
-    """Return the gangs that may start now in one order of the tied queues and gangs, and wait in another."""
+    """Return the gangs that may start in one order of the tied queues and gangs, and wait in another."""
     inventory, holds = Inventory(run.cluster), run.cluster.on_hold()
     room, rules = Room(inventory, busy=True), YuniKornRules(inventory)
     gangs = [gang for name, gang in inventory.left.items() if name not in holds and not rules.rejects(name)]
     claims = list(_claims(room, gangs))
     short = _short_of_nodes(room, claims) | room.short_of_quota(claims, claims) | _short_of_places(room, claims)
 
-    # The count knows neither evictions nor single cards, and takes each pod to be as large as its placeholder.
-    may_evict = rules.evicts() and bool(short or run.placement.evictions)
-    if may_evict or not rules.has_fixed_limits() or any(node.devices for node in run.cluster.nodes):
+    # The count knows neither single cards nor the room that an eviction or the timeout of a running placeholder frees.
+    # It also takes each pod to be as large as its placeholder.
+    may_free_room = (rules.evicts() or has_placeholders(run.cluster)) and bool(short or run.placement.evictions)
+    if may_free_room or not rules.has_fixed_limits() or any(node.devices for node in run.cluster.nodes):
         return {gang.name for gang in gangs if not _is_too_large(room, gang)}
 
     # What a short gang takes of a quota decides what is left for the others in its queue.
@@ -44,6 +45,11 @@ def contested_gangs(run: PolicyRun) -> set[str]:
     behind = {gang.name for gang in gangs if gang.queue in disturbed and room.quotas.of(gang.queue, gang.user)}
     affected = short | behind
     return {gang.name for gang in gangs if gang.name in affected and not _lacks_room_alone(room, gang)}
+
+
+def has_placeholders(cluster: Cluster) -> bool:
+    """Return whether some running pod is a placeholder, which may time out."""
+    return any(pod.is_placeholder for pod in cluster.running)
 
 
 def _claims(room: Room, gangs: Sequence[Application]) -> Iterator[Claim]:

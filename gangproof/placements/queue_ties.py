@@ -5,18 +5,25 @@ each have one waiting gang, and the nodes have room for only one gang. One run o
 the real scheduler may start the second. So the policy runs again in the other orders, and a gang that starts in only
 some of them is uncertain. If there are too many orders, each gang is uncertain unless counting shows that the order
 cannot affect it.
+
+A tie may also come later. A third gang can hold the room with its placeholders until they time out, and the order then
+decides who gets that room. So each order is followed past the timeouts too.
 """
 
 from collections.abc import Hashable, Mapping, Sequence
+from functools import partial
 from typing import Final
 
-from gangproof.placements.contested_gangs import contested_gangs
+from gangproof.analysis.start_status import Start
+from gangproof.placements.contested_gangs import contested_gangs, has_placeholders
 from reference.cluster import Cluster, Reason, ReasonCode, SortPolicy
 from reference.dynamics import Scheduler
 from reference.dynamics.cycle_cache import with_choices
 from reference.framework import PolicyRun
 from reference.framework.choices import Choices, TooManyOutcomes, every_outcome
+from reference.framework.kept import Kept
 from reference.schedulers.yunikorn.current.queue_order import WHO_GOES_FIRST
+from reference.schedulers.yunikorn.current.steps import GangStep, GangStepKind
 
 _MAX_ORDERS: Final = 120
 """All orders of five queues."""
@@ -42,8 +49,7 @@ class _OnlyTies(Choices):
 
 def doubts_from_ties(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> dict[str, str]:
     """Return the reason for each gang that another order may start although ``run`` does not, or the reverse."""
-    has_placed = run.placement.assignments or run.placement.partial
-    if "tied queues" not in scheduler.races or not (has_placed and _may_tie(run.cluster)):
+    if "tied queues" not in scheduler.races or not (_has_placed(run) and _may_tie(run.cluster)):
         return {}
     contested = contested_gangs(run)
     if not contested:
@@ -51,20 +57,35 @@ def doubts_from_ties(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> 
     size = len(cluster.nodes) + len(cluster.running) + sum(gang.members for gang in cluster.applications)
     orders = max(_MIN_ORDERS, min(_MAX_ORDERS, _MAX_PODS // size))
 
-    def started(choices: Choices) -> set[str]:
-        return set(with_choices(scheduler, choices, lambda: scheduler.cycle(run.cluster)).placement.admitted)
-
     try:
-        outcomes = list(every_outcome(started, _OnlyTies, limit=orders))
+        outcomes = list(every_outcome(partial(starts_in_order, run.cluster, scheduler), _OnlyTies, limit=orders))
     except TooManyOutcomes:
         return dict.fromkeys(sorted(contested), _TOO_MANY_ORDERS)
-    uncertain = set.union(*outcomes) - set.intersection(*outcomes)
+    uncertain = {gang for gang, _ in set.union(*outcomes) - set.intersection(*outcomes)}
     return dict.fromkeys(sorted(uncertain), _SOME_ORDERS)
+
+
+def starts_in_order(cluster: Cluster, scheduler: Scheduler, choices: Choices) -> set[tuple[str, Start]]:
+    """Return each gang that starts with these ``choices``, and whether it does so now or after a timeout."""
+    now = with_choices(scheduler, choices, lambda: scheduler.cycle(cluster)).placement
+    starts = {(gang, Start.NOW) for gang in now.admitted}
+    if now.partial or has_placeholders(cluster):  # otherwise nothing can time out
+        kept = Kept()
+        kept.choices = choices
+        in_the_end = scheduler.resumed_policy(kept).run(cluster, scheduler.options).placement
+        starts |= {(gang, Start.AFTER_TIMEOUT) for gang in in_the_end.admitted if gang not in now.admitted}
+    return starts
 
 
 def depends_on_ties(doubts: Mapping[str, str]) -> bool:
     """Return whether any of the ``doubts`` comes from `doubts_from_ties`."""
     return any(Reason.of(doubt).code is ReasonCode.QUEUE_ORDER for doubt in doubts.values())
+
+
+def _has_placed(run: PolicyRun) -> bool:
+    """Return whether any pod got a node, if only until a timeout. If none did, none does in another order."""
+    has_timeout = any(isinstance(step, GangStep) and step.kind is GangStepKind.TIMEOUT for step in run.log)
+    return bool(run.placement.assignments or run.placement.partial or has_timeout)
 
 
 def _may_tie(cluster: Cluster) -> bool:

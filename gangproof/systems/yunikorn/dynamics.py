@@ -1,5 +1,6 @@
 """YuniKorn in the transition model: gangs reserve room with placeholders, which time out."""
 
+import functools
 import itertools
 import math
 from collections import Counter
@@ -26,12 +27,12 @@ from reference.dynamics import Action, Cycle, Event, Gang, Model, Scheduler, Sta
 from reference.dynamics.pods import refreshed
 from reference.dynamics.workloads import is_spare
 from reference.errors import sample
-from reference.framework import PolicyRun
+from reference.framework import Policy, PolicyRun
 from reference.framework.kept import Kept
 from reference.framework.options import check_names
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.yunikorn.current.application import Request
-from reference.schedulers.yunikorn.current.batch import NAME, placement_of
+from reference.schedulers.yunikorn.current.batch import NAME, placement_of, resume
 from reference.schedulers.yunikorn.current.gang_reasons import why_not_running
 from reference.schedulers.yunikorn.current.gangs import Gangs
 from reference.schedulers.yunikorn.current.snapshot import SHIM_INTERVAL_MS, SnapshotGangs
@@ -111,6 +112,9 @@ class YuniKornScheduler(Scheduler):
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         """``known`` is of no use, because the policy runs past the timeouts."""
         return self._until_idle(cluster, self.tables(cluster, memory), memory)
+
+    def resumed_policy(self, kept: Kept) -> Policy:
+        return replace(self.policy, schedule=functools.partial(resume, kept))
 
     def before_evictions(self, cluster: Cluster, memory: Hashable) -> Cycle:
         """An ask preempts only after ``preemption.delay``, and then tries at intervals."""

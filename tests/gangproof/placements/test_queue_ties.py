@@ -2,6 +2,7 @@
 
 import itertools
 from dataclasses import replace
+from functools import partial
 
 import pytest
 from hypothesis import given
@@ -13,7 +14,6 @@ from gangproof.placements import queue_ties
 from gangproof.placements.contested_gangs import contested_gangs
 from gangproof.systems.one_run import run_scheduler
 from reference.cluster import Limit, QueueTree, User
-from reference.dynamics.cycle_cache import with_choices
 from reference.framework.choices import every_outcome
 
 
@@ -139,8 +139,24 @@ def test_counting_clears_no_gang_that_some_order_changes(cpus, sizes, limits):
     run = run_scheduler(cluster, None, None)
     scheduler = scheduler_of(run.policy, None)
 
-    def started(choices):
-        return set(with_choices(scheduler, choices, lambda: scheduler.cycle(run.cluster)).placement.admitted)
+    outcomes = list(itertools.islice(every_outcome(partial(queue_ties.starts_in_order, run.cluster, scheduler)), 50))
+    assert {name for name, _ in set.union(*outcomes) - set.intersection(*outcomes)} <= contested_gangs(run)
 
-    outcomes = list(itertools.islice(every_outcome(started), 50))
-    assert set.union(*outcomes) - set.intersection(*outcomes) <= contested_gangs(run)
+
+def test_a_tie_after_a_placeholder_timeout_is_uncertain():
+    """The large gang has the most pending, so it takes the node first in every order."""
+    result = gp.schedule(with_queues([4], [gang("large", "c", 1, pods=9), gang("a", "a", 4), gang("b", "b", 4)]))
+    assert (set(result.doubts), result.exit_status) == ({"a", "b"}, 3)
+
+
+@pytest.mark.extended
+@given(st.lists(st.sampled_from((3, 4, 8)), min_size=1, max_size=2), st.lists(GANGS, min_size=2, max_size=4))
+def test_a_certain_gang_fares_alike_under_other_names_of_the_queues(cpus, sizes):
+    def scheduled(names):
+        renamed = dict(zip("abc", names, strict=True))
+        gangs = [gang(f"g{number}", renamed[queue], *size) for number, (queue, *size) in enumerate(sizes)]
+        return gp.schedule(with_queues(cpus, gangs))
+
+    result = scheduled("abc")
+    for names in ("bca", "cba"):
+        assert set(result.placement.admitted) ^ set(scheduled(names).placement.admitted) <= set(result.doubts)

@@ -9,6 +9,7 @@ from typing import Final
 
 from reference.cluster import Assignment, Cluster, Placement
 from reference.cluster.features import Feature
+from reference.framework.kept import Kept
 from reference.framework.options import check_names
 from reference.framework.result import Obstacles
 from reference.schedulers.limits import refuse_too_many_pods
@@ -17,7 +18,7 @@ from reference.schedulers.result import ScheduleResult
 from reference.schedulers.yunikorn.current.gang import Gang
 from reference.schedulers.yunikorn.current.gang_reasons import why_not_running
 from reference.schedulers.yunikorn.current.gangs import Gangs
-from reference.schedulers.yunikorn.current.snapshot import start
+from reference.schedulers.yunikorn.current.snapshot import SnapshotGangs
 from reference.schedulers.yunikorn.options import NodeOrder, Options
 
 NAME: Final = "yunikorn-current"
@@ -35,14 +36,19 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
 
     Raises InputError for a bad option, and for too many pods (``reference.schedulers.limits``).
     """
+    return resume(Kept(), cluster, **options)
+
+
+def resume(kept: Kept, /, cluster: Cluster, **options: object) -> ScheduleResult:
+    """Like ``schedule``, with the choices of ``kept`` wherever the core iterates in random order."""
     refuse_too_many_pods(cluster)
     check_names(NAME, options, ["node_order"])
     order = Options.of(cluster, options).node_order
-    return with_lasting_company(cluster, lambda asked: _run(asked, order))
+    return with_lasting_company(cluster, lambda asked: _run(asked, order, kept))
 
 
-def _run(cluster: Cluster, order: NodeOrder) -> tuple[ScheduleResult, dict[str, str]]:
-    run = start(cluster, order)
+def _run(cluster: Cluster, order: NodeOrder, kept: Kept) -> tuple[ScheduleResult, dict[str, str]]:
+    run = SnapshotGangs(cluster, order, kept)
     refusals = run.record_refusals()
     run.finish()
     lost = {name: why for name, gang in (run.ended | run.gangs).items() if (why := gang.timed_out or gang.preempted)}
