@@ -225,15 +225,15 @@ class _Rows:
             self._ranks[column].add(row[column])
 
     def _count_unstated(self, row: Row, request: Mapping[str, str]) -> None:
-        tres = "".join(row.get(column, "") for column in _TRES)
-        self._tres_has_gpus |= _GPU_TRES in tres.lower()
+        has_tres = any(map(row.get, _TRES))
         if "AllocGRES" not in row and "ReqGRES" not in row:  # there, an empty cell means no GPUs
-            if tres:
+            if has_tres:
                 self._only_tres += 1
+                self._tres_has_gpus |= request["total_gpus"] != "0"
             else:
                 self._unstated[_GPU_TRES] += 1
         has_other_doubt = "ReqMem" in row and _matters("ReqMem", row, request)
-        if not tres and not has_other_doubt:
+        if not has_tres and not has_other_doubt:
             self._unstated[_MEMORY_TRES] += 1
 
     def _request(self, row: Row) -> dict[str, str]:
@@ -264,16 +264,15 @@ class _Rows:
 
     def unstated_requests(self, limited: Set[str], harmless: Set[str]) -> Iterator[str]:
         """Yield a warning on each ``limited`` resource of which some job may need more than its row shows."""
-        jobs = self._unstated.copy()
-        if not self._tres_has_gpus:
-            jobs[_GPU_TRES] += self._only_tres
-        for name, noun, cause in (
-            (_GPU_TRES, "GPUs", "AllocTRES has GPUs only if the site's AccountingStorageTRES lists gres/gpu"),
-            (_MEMORY_TRES, "memory", "the column AllocTRES is missing or empty"),
-        ):
-            if jobs[name] and name in limited and column_key(name) not in harmless:
+        lacking = [(name, jobs, "export the column AllocTRES") for name, jobs in self._unstated.items()]
+        if self._only_tres and not self._tres_has_gpus:
+            advice = f"AllocTRES has them only if the site's AccountingStorageTRES lists {_GPU_TRES}"
+            lacking.append((_GPU_TRES, self._only_tres, advice))
+        for name, jobs, advice in lacking:
+            if name in limited and column_key(name) not in harmless:
+                noun = "GPUs" if name == _GPU_TRES else "memory"
                 yield (
-                    f"the log does not show the {noun} of {counted(jobs[name], 'job')} ({cause}); "
+                    f"the log does not show the {noun} of {counted(jobs, 'job')} ({advice}); "
                     f"to replay them without {noun}, pass --column ignore={name}"
                 )
 

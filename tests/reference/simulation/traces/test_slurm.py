@@ -176,6 +176,8 @@ def test_a_request_that_is_not_read_makes_a_replay_unknown(tmp_path, column, cel
         ("AllocTRES", ["cpu=2,node=1"], "cpu=16,gpu=4", "gres/gpu"),  # by default, Slurm does not record GPUs
         ("AllocTRES", ["cpu=2,node=1", "cpu=2,node=1,gres/gpu=1"], "cpu=16,gpu=4", ""),
         ("AllocTRES", ["", "cpu=2,node=1,gres/gpu=1"], "cpu=16,gpu=4", "gres/gpu"),
+        ("AllocTRES|ReqTRES", ["cpu=2,node=1|cpu=2,node=1,gres/gpu=4"], "cpu=16,gpu=4", "gres/gpu"),
+        ("AllocTRES", ["cpu=2,node=1,gres/gpumem=0"], "cpu=16,gpu=4", "gres/gpu"),
         ("AllocGRES", [""], "cpu=16,gpu=4", ""),
         ("AllocGRES", ["gpu:1"], "cpu=16,gpu=4,memory=64Gi", "mem"),
         ("ReqMem", ["0n"], "cpu=16,memory=64Gi", "mem"),  # all memory of the node
