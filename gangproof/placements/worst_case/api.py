@@ -144,7 +144,9 @@ def worst_case(
             json.dumps(to_native(found.cluster, omit_defaults=True), indent=1) + "\n",
             OutputKind.FOUND_INPUT,
         )
-    caveats = (*run.caveats, *unread_settings(own.cluster, own.other_systems, row.policy))
+    # The copies of a gang have new names, and so have lost the caveats about it.
+    of_gangs = [caveat for caveat in own.cluster.caveats if caveat.gang]
+    caveats = (*run.caveats, *of_gangs, *unread_settings(own.cluster, own.other_systems, row.policy))
     return WorstCase(
         policy=row.label,
         cluster=found.cluster,

@@ -86,6 +86,13 @@ def test_an_unknown_start_puts_the_gap_in_doubt():
     assert "unknown" in gp.compare(cluster, "kubernetes").comparison.witness_note
 
 
+def test_a_worst_case_keeps_the_doubt_about_a_gang_that_it_copies():
+    caveat = Caveat("claim", "a claim is not in the input", "g0", is_about_input=True)
+    cluster = racks("ab", gang(0, 1, 4), gang(1, 1, 4), caveats=(caveat,), system="kubernetes")
+    result = gp.worst_case(cluster, steps=2)
+    assert (list(result.doubts), result.exit_status) == (["g0"], 3)
+
+
 def test_a_preferred_topology_is_measured_as_with_its_objective():
     cluster = racks("abab", gang(0, 1, 4), gang(1, 1, 4), gang(2, 2, 4, replace(RACK, required=False)))
     result = gp.compare(cluster, "first-fit")
