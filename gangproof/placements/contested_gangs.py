@@ -34,17 +34,19 @@ def contested_gangs(run: PolicyRun) -> set[str]:
     claims = list(_claims(room, gangs))
     short = _short_of_nodes(room, claims) | room.short_of_quota(claims, claims) | _short_of_places(room, claims)
 
-    # The count knows neither single cards nor the room that an eviction or the timeout of a running placeholder frees.
-    # It also takes each pod to be as large as its placeholder.
-    may_free_room = (rules.evicts() or has_placeholders(run.cluster)) and bool(short or run.placement.evictions)
-    if may_free_room or not rules.has_fixed_limits() or any(node.devices for node in run.cluster.nodes):
+    # The count knows neither evictions nor single cards, and takes each pod to be as large as its placeholder.
+    may_evict = rules.evicts() and bool(short or run.placement.evictions)
+    if may_evict or not rules.has_fixed_limits() or any(node.devices for node in run.cluster.nodes):
         return {gang.name for gang in gangs if not _is_too_large(room, gang)}
 
-    # What a short gang takes of a quota decides what is left for the others in its queue.
+    # What a short gang takes of a quota decides what is left for the others in its queue. A placeholder that times out
+    # returns quota to its queue, and room to all.
     disturbed = {gang.queue for gang in gangs if gang.name in short}
+    disturbed |= {pod.queue for pod in run.cluster.running if pod.is_placeholder}
     behind = {gang.name for gang in gangs if gang.queue in disturbed and room.quotas.of(gang.queue, gang.user)}
     affected = short | behind
-    return {gang.name for gang in gangs if gang.name in affected and not _lacks_room_alone(room, gang)}
+    most_room = Room(inventory, busy=False) if has_placeholders(run.cluster) else room
+    return {gang.name for gang in gangs if gang.name in affected and not _lacks_room_alone(most_room, gang)}
 
 
 def has_placeholders(cluster: Cluster) -> bool:

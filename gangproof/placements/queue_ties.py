@@ -14,9 +14,8 @@ from collections.abc import Hashable, Mapping, Sequence
 from functools import partial
 from typing import Final
 
-from gangproof.analysis.start_status import Start
 from gangproof.placements.contested_gangs import contested_gangs, has_placeholders
-from reference.cluster import Cluster, Reason, ReasonCode, SortPolicy
+from reference.cluster import Cluster, Placement, Reason, ReasonCode, SortPolicy
 from reference.dynamics import Scheduler
 from reference.dynamics.cycle_cache import with_choices
 from reference.framework import PolicyRun
@@ -58,23 +57,37 @@ def doubts_from_ties(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> 
     orders = max(_MIN_ORDERS, min(_MAX_ORDERS, _MAX_PODS // size))
 
     try:
-        outcomes = list(every_outcome(partial(starts_in_order, run.cluster, scheduler), _OnlyTies, limit=orders))
+        at_first = list(every_outcome(partial(first_cycle, run.cluster, scheduler), _OnlyTies, limit=orders))
     except TooManyOutcomes:
         return dict.fromkeys(sorted(contested), _TOO_MANY_ORDERS)
-    uncertain = {gang for gang, _ in set.union(*outcomes) - set.intersection(*outcomes)}
-    return dict.fromkeys(sorted(uncertain), _SOME_ORDERS)
+    doubts: dict[str, str] = dict.fromkeys(_in_only_some(at_first), _SOME_ORDERS)
+    if not has_placeholders(run.cluster) and not any(placement.partial for placement in at_first):
+        return doubts  # nothing can time out
+
+    try:
+        in_the_end = list(every_outcome(partial(whole_run, run.cluster, scheduler), _OnlyTies, limit=orders))
+    except TooManyOutcomes:
+        started = {gang for placement in at_first for gang in placement.admitted}
+        return doubts | dict.fromkeys(sorted(contested - started), _TOO_MANY_ORDERS)
+    return doubts | dict.fromkeys(_in_only_some(in_the_end), _SOME_ORDERS)
 
 
-def starts_in_order(cluster: Cluster, scheduler: Scheduler, choices: Choices) -> set[tuple[str, Start]]:
-    """Return each gang that starts with these ``choices``, and whether it does so now or after a timeout."""
-    now = with_choices(scheduler, choices, lambda: scheduler.cycle(cluster)).placement
-    starts = {(gang, Start.NOW) for gang in now.admitted}
-    if now.partial or has_placeholders(cluster):  # otherwise nothing can time out
-        kept = Kept()
-        kept.choices = choices
-        in_the_end = scheduler.resumed_policy(kept).run(cluster, scheduler.options).placement
-        starts |= {(gang, Start.AFTER_TIMEOUT) for gang in in_the_end.admitted if gang not in now.admitted}
-    return starts
+def first_cycle(cluster: Cluster, scheduler: Scheduler, choices: Choices) -> Placement:
+    """Return what the scheduler places with these ``choices`` before any timeout."""
+    return with_choices(scheduler, choices, lambda: scheduler.cycle(cluster)).placement
+
+
+def whole_run(cluster: Cluster, scheduler: Scheduler, choices: Choices) -> Placement:
+    """Return what the scheduler has placed with these ``choices`` after all timeouts."""
+    kept = Kept()
+    kept.choices = choices
+    return scheduler.resumed_policy(kept).run(cluster, scheduler.options).placement
+
+
+def _in_only_some(placements: Sequence[Placement]) -> list[str]:
+    """Return the gangs that start in some of the ``placements``, but not in all."""
+    started = [set(placement.admitted) for placement in placements]
+    return sorted(set.union(*started) - set.intersection(*started))
 
 
 def depends_on_ties(doubts: Mapping[str, str]) -> bool:

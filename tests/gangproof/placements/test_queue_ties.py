@@ -13,7 +13,7 @@ from gangproof.analysis.profiles.registry import scheduler_of
 from gangproof.placements import queue_ties
 from gangproof.placements.contested_gangs import contested_gangs
 from gangproof.systems.one_run import run_scheduler
-from reference.cluster import Limit, QueueTree, User
+from reference.cluster import Limit, QueueTree, RunningPod, User
 from reference.framework.choices import every_outcome
 
 
@@ -139,8 +139,17 @@ def test_counting_clears_no_gang_that_some_order_changes(cpus, sizes, limits):
     run = run_scheduler(cluster, None, None)
     scheduler = scheduler_of(run.policy, None)
 
-    outcomes = list(itertools.islice(every_outcome(partial(queue_ties.starts_in_order, run.cluster, scheduler)), 50))
-    assert {name for name, _ in set.union(*outcomes) - set.intersection(*outcomes)} <= contested_gangs(run)
+    for place in (queue_ties.first_cycle, queue_ties.whole_run):
+        placements = itertools.islice(every_outcome(partial(place, run.cluster, scheduler)), 50)
+        outcomes = [set(placement.admitted) for placement in placements]
+        assert set.union(*outcomes) - set.intersection(*outcomes) <= contested_gangs(run)
+
+
+@pytest.mark.parametrize(("cpus", "uncertain"), [(4, NAMES), (40, set())])
+def test_a_running_placeholder_puts_in_doubt_only_the_gangs_that_need_its_room(cpus, uncertain):
+    cluster = with_queues([cpus], [*TEN, gang("huge", "q0", 64)])
+    placeholder = RunningPod("spare", "n0", "root.q0", ONE_CPU * 4, application="old", is_placeholder=True)
+    assert contested_gangs(run_scheduler(replace(cluster, running=(placeholder,)), None, None)) == uncertain
 
 
 def test_a_tie_after_a_placeholder_timeout_is_uncertain():
