@@ -63,8 +63,16 @@ def mistaken(limit: int = 2):
 
     return m
 '''
-KEPT = ["model.language.python.redirection", "model.language.printing", "model.prove.any_size.certificate.notation"]
-"""The constants of these modules look like sentences, but are generated Python or the text of a digest."""
+KEPT = [
+    "model.language.python.redirection",
+    "model.language.printing",
+    "model.prove.any_size.certificate.notation",
+    "model.language.translation.operators:is not",
+    "model.language.translation.operators:not in",
+    "model.language.translation.syntax:is not",
+    "model.language.translation.syntax:not in",
+]
+"""These constants look like sentences, but are Python or the text of a digest."""
 
 OWN = [
     "check counters.py:counter limit=1",
