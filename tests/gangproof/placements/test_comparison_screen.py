@@ -38,7 +38,7 @@ def test_two_losses_with_many_caveats_fit_a_screen(tmp_path, capsys):
     )
     cluster = cluster_of(3, *gangs, running=running, caveats=caveats, system="kubernetes")
     (file := tmp_path / "cluster.json").write_text(json.dumps(to_native(cluster)))
-    assert run(["compare", str(file)]) == 0
+    assert run(["compare", str(file)]) == 3  # the caveats put a gang in doubt
     lines = "".join(capsys.readouterr()).splitlines()
     assert len(lines) <= 40
     assert max(map(len, lines)) <= 80
@@ -46,7 +46,7 @@ def test_two_losses_with_many_caveats_fit_a_screen(tmp_path, capsys):
     assert all(app.name in text for app in gangs)
     assert "unknown" in text.replace("version unknown", "")
     assert "note" in text
-    assert run(["compare", str(file), "--verbose"]) == 0
+    assert run(["compare", str(file), "--verbose"]) == 3
     notes = " ".join("".join(capsys.readouterr()).split()).split("note on")[1:]
     assert sorted(int(re.search(r"number (\d+)", note)[1]) for note in notes) == list(range(12))
 
