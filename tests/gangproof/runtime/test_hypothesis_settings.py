@@ -120,14 +120,29 @@ def test_only_the_assertion_follows_the_forced_seed(monkeypatch):
     assert gangproof.fuzz_driver("gang", Driver, apps=3, inputs=300).covered == plain.covered
 
 
+USERS_TEST = """
+from driver import LostWakeUp
+from gangproof.designs.drivers import hypothesis_settings
+from gangproof.testing import assert_conforms
+
+def test_mine(monkeypatch):
+    fuzz_driver = hypothesis_settings.fuzz_driver
+
+    def printing_the_seed(*arguments, **keywords):
+        result = fuzz_driver(*arguments, **keywords)
+        print("seed", result.seed)
+        return result
+
+    monkeypatch.setattr(hypothesis_settings, "fuzz_driver", printing_the_seed)
+    assert_conforms("gang", LostWakeUp, apps=3)
+"""
+
+
 @pytest.mark.slow
 def test_under_pytest_the_seed_is_followed_and_the_failure_outlives_the_process(tmp_path):
     for name in ("driver.py", "scheduler.py"):
         shutil.copy(EXAMPLE / name, tmp_path)
-    (tmp_path / "test_mine.py").write_text(
-        "from driver import LostWakeUp\nfrom gangproof.testing import assert_conforms\n\n"
-        "def test_mine():\n    assert_conforms('gang', LostWakeUp, apps=3)\n"
-    )
+    (tmp_path / "test_mine.py").write_text(USERS_TEST)
     environment = {name: value for name, value in os.environ.items() if name not in ("CI", "GITHUB_ACTIONS")}
 
     def output(*options):
